@@ -339,6 +339,22 @@ void Client::remove_range(Range range, RemoveRangeOptions options, Callback<Remo
       std::move(done));
 }
 
+Result<ScanPage> Client::find(const Query& query, const Cursor& cursor,
+                              const FindOptions& options) {
+  return impl_->wait<ScanPage>([&](ClientCore& core, Callback<ScanPage> done) {
+    core.find(query, cursor, options, std::move(done));
+  });
+}
+
+void Client::find(Query query, Cursor cursor, FindOptions options, Callback<ScanPage> done) {
+  impl_->submit<ScanPage>(
+      [query = std::move(query), cursor = std::move(cursor), options](
+          ClientCore& core, Callback<ScanPage> then) mutable {
+        core.find(std::move(query), std::move(cursor), options, std::move(then));
+      },
+      std::move(done));
+}
+
 Result<Applied> Client::apply(const Batch& batch, const ApplyOptions& options) {
   return impl_->wait<Applied>([&batch, &options](ClientCore& core, Callback<Applied> done) {
     core.apply(batch, options, std::move(done));

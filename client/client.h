@@ -20,6 +20,7 @@
 #include "client/callback.h"
 #include "client/changes.h"
 #include "client/options.h"
+#include "client/query.h"
 #include "client/requests.h"
 #include "client/results.h"
 #include "client/values.h"
@@ -96,6 +97,14 @@ class Client final {
   /// after the deadline, so you may repeat the call.
   [[nodiscard]] Result<RemovedRange> remove_range(const Range& range,
                                                   const RemoveRangeOptions& options = {});
+  /// Reads the next page of the records that match a query, in the order of the index. Begin with
+  /// an empty cursor, and pass the same query for each page. A page may be short or empty although
+  /// more pages follow. The contexts of the records work with put() and remove().
+  ///
+  /// Errors: `invalid_argument` if the query or the cursor does not fit the index; `unavailable`
+  /// while the index is being built; `unsupported_version` if the nodes run an older release.
+  [[nodiscard]] Result<ScanPage> find(const Query& query, const Cursor& cursor = {},
+                                      const FindOptions& options = {});
 
   /// Reads and changes records of one partition key in a linearizable bucket. Either all steps are
   /// applied or none. If a condition does not hold, the call does not fail: Applied::is_applied is
@@ -146,6 +155,7 @@ class Client final {
                   std::move_only_function<void(std::vector<Result<PutResult>>)> done);
   void scan(Range range, Cursor cursor, ScanOptions options, Callback<ScanPage> done);
   void remove_range(Range range, RemoveRangeOptions options, Callback<RemovedRange> done);
+  void find(Query query, Cursor cursor, FindOptions options, Callback<ScanPage> done);
   void apply(Batch batch, ApplyOptions options, Callback<Applied> done);
   void transact(Transaction transaction, ApplyOptions options, Callback<Applied> done);
 

@@ -146,6 +146,15 @@ struct ScanOptions {
   RangeShape shape = RangeShape::records;
 };
 
+struct FindOptions {
+  std::optional<std::chrono::milliseconds> deadline{};
+  Quorum r{};
+  /// The maximum number of records per page, up to limits::scan_page_records. 0 means as many as
+  /// fit.
+  std::uint32_t page_records = 0;
+  RangeShape shape = RangeShape::records;
+};
+
 /// The options of Client::remove_range(). A linearizable bucket uses only `deadline` and `raw`.
 struct RemoveRangeOptions {
   std::optional<std::chrono::milliseconds> deadline{};

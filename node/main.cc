@@ -220,6 +220,11 @@ void tell_url(const std::string& url_file, Config& config) {
   if (!written) config.warnings.push_back(written.error().message);
 }
 
+auto open_admin(coterie::Node& node, coterie::accounts::NodeAccounts& users) {
+  const auto records = coterie::rest::make_console_port(users.accounts());
+  return coterie::admin::Admin::open(node, users, records);
+}
+
 auto reload_recorder(coterie::accounts::Audit& audit) {
   return [&audit](const coterie::Result<void>& done) {
     audit.record({.event = "reload", .result = std::string(done ? "ok" : name(done.error().code))});
@@ -277,7 +282,7 @@ std::optional<int> run_node(Config config, const std::string& config_path,
     (*log)->error("accounts", opened.error().message);
     return 1;
   }
-  auto admin = coterie::admin::Admin::open(*node, users);
+  auto admin = open_admin(*node, users);
   if (!admin) {
     (*log)->error("admin", admin.error().message);
     return 1;

@@ -2,11 +2,12 @@ subdir('replica')
 subdir('registers')
 subdir('coordinator')
 subdir('transfer')
+subdir('index')
 
 tomlplusplus = dependency('tomlplusplus', include_type: 'system')
 nlohmann_json = dependency('nlohmann_json', include_type: 'system')
 cli11 = dependency('CLI11', include_type: 'system')
-node_dependencies = [base, wire, env, ring, redis_formats, gossip, storage, coordinator, replica, transfer]
+node_dependencies = [base, wire, env, ring, redis_formats, gossip, storage, coordinator, replica, transfer, indexes]
 node_lib = static_library('coterie_node',
   'common/cluster_name.cc', 'common/identity.cc', 'common/ring_view.cc',
   'common/copy_health.cc', 'common/features.cc', 'common/shared_settings.cc',
@@ -45,6 +46,11 @@ node_lib = static_library('coterie_node',
   'shard/snapshots/requests.cc',
   include_directories: root, implicit_include_directories: false, override_options: one_unit,
   dependencies: [node_dependencies, nlohmann_json, threads, packing])
+queries_lib = static_library('coterie_queries',
+  'shard/queries/gatherer.cc', 'shard/queries/plain_entries.cc', 'shard/queries/queries.cc',
+  'shard/queries/shard_indexes.cc',
+  include_directories: root, implicit_include_directories: false, override_options: one_unit,
+  dependencies: node_dependencies)
 # No request of a client passes through this library.
 control_lib = static_library('coterie_control',
   'config/address_checks.cc', 'config/cluster_settings.cc', 'config/config.cc',
@@ -86,7 +92,7 @@ control_lib = static_library('coterie_control',
   include_directories: root, implicit_include_directories: false,
   override_options: one_unit + (get_option('b_sanitize') == 'none' ? background : []),
   dependencies: [node_dependencies, tomlplusplus, nlohmann_json, spdlog, threads, packing, version])
-node = declare_dependency(link_with: [node_lib, control_lib], include_directories: root, dependencies: node_dependencies)
+node = declare_dependency(link_with: [node_lib, queries_lib, control_lib], include_directories: root, dependencies: node_dependencies)
 subdir('accounts')
 subdir('redis')
 subdir('eviction')

@@ -10,6 +10,7 @@
 #include "base/ids.h"
 #include "base/policy.h"
 #include "ring/flush/state.h"
+#include "ring/index.h"
 
 namespace coterie {
 
@@ -120,6 +121,7 @@ struct Bucket {
   /// The rate limits for the whole cluster. 0 means that there is none.
   std::uint64_t max_requests_per_second = 0;
   std::uint64_t max_bytes_per_second = 0;  ///< counts the bytes of requests and of answers
+  std::vector<Index> indexes = {};
 
   [[nodiscard]] bool has_max_rate() const {
     return max_requests_per_second != 0 || max_bytes_per_second != 0;

@@ -11,6 +11,7 @@
 #include "ring/bucket_kinds.h"
 #include "ring/epoch_check.h"
 #include "ring/file_store.h"
+#include "ring/indexes/definitions.h"
 #include "ring/transition/entries.h"
 
 namespace coterie {
@@ -201,6 +202,7 @@ Result<void> check_max_rate(const Bucket& bucket) {
 }
 
 Result<void> create_bucket(EpochContents& next, Bucket bucket) {
+  const std::vector<Index> indexes = std::exchange(bucket.indexes, {});
   if (auto fine = check_bucket(bucket, next.replicas); !fine) return fine;
   if (auto fine = check_size_limit(bucket); !fine) return fine;
   if (auto fine = check_max_rate(bucket); !fine) return fine;
@@ -218,6 +220,12 @@ Result<void> create_bucket(EpochContents& next, Bucket bucket) {
   bucket.id = BucketId{std::max(newest, next.highest_deleted_bucket).value + 1};
   bucket.revision_base = revision_base_of(bucket, next);
   next.buckets.push_back(std::move(bucket));
+  for (const Index& index : indexes) {
+    if (auto fine = create_index(next, next.buckets.back().name, index); !fine) {
+      next.buckets.pop_back();
+      return fine;
+    }
+  }
   return {};
 }
 
@@ -305,6 +313,8 @@ Result<void> finish_restore(EpochContents& next, const std::string& prefix,
     for (const auto limit : {&Bucket::max_requests_per_second, &Bucket::max_bytes_per_second}) {
       if (former.*limit != 0) (*staging).*limit = former.*limit;
     }
+    // Programs still query these indexes. One that does not fit the restored bucket is left out.
+    for (const Index& index : former.indexes) (void)create_index(next, names[i], index);
     own_databases.push_back(std::exchange(staging->database_number,
                                           staging->can_be_database() ? database : std::nullopt));
     if (auto fine = check_bucket(*staging, next.replicas); !fine) return fine;

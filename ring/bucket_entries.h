@@ -25,9 +25,9 @@ inline constexpr std::uint64_t max_rate_most = 1'000'000'000'000;
 /// Checks that the bucket may have its rate limits. Errors: `invalid_argument`.
 [[nodiscard]] Result<void> check_max_rate(const Bucket& bucket);
 
-/// Adds a bucket and assigns it an id. Errors: `refused` if the name or the database number is
-/// taken, or there are too many buckets; `invalid_argument` if the name or a numeric setting is
-/// invalid.
+/// Adds a bucket, and assigns ids to it and to its indexes. Errors: `refused` if the name or the
+/// database number is taken, or there are too many buckets; `invalid_argument` if the name or a
+/// numeric setting is invalid.
 [[nodiscard]] Result<void> create_bucket(EpochContents& next, Bucket bucket);
 
 /// An update to a bucket's settings. A field that is nullopt leaves its setting unchanged.
@@ -73,6 +73,7 @@ void complete_quorums(Bucket& bucket, bool states_r, bool states_w);
 /// those names. The staging bucket for names[i] is named `prefix` followed by the number i. A
 /// restored bucket takes over the database number of the bucket that it replaces. Otherwise it
 /// keeps its own, if that is free. It takes over a feed and each rate limit in the same way.
+/// It also gets those indexes of the replaced bucket whose names it does not have.
 /// After an error, `next` must not be used. Errors: `unknown_bucket`, `invalid_argument`.
 [[nodiscard]] Result<void> finish_restore(EpochContents& next, const std::string& prefix,
                                           std::span<const std::string> names);

@@ -6,6 +6,7 @@
 
 #include "base/limits.h"
 #include "base/wire/feed_limits.h"
+#include "ring/indexes/definitions.h"
 #include "ring/sites.h"
 
 namespace coterie {
@@ -364,6 +365,7 @@ Result<void> check_bucket(const Bucket& bucket, std::uint32_t replicas) {
   if (bucket.has_feed() && (bucket.is_system() || bucket.name == cursor_bucket_name)) {
     return fail(ErrorCode::invalid_argument, which + "it is internal, and cannot have a feed");
   }
+  if (auto fine = check_indexes(bucket); !fine) return fine;
   return check_database_settings(bucket);
 }
 

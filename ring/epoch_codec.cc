@@ -6,9 +6,11 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/hash.h"
+#include "base/index_limits.h"
 #include "base/limits.h"
 #include "ring/bucket_kinds.h"
 #include "ring/feeds.h"
+#include "ring/indexes/definitions.h"
 #include "ring/sites.h"
 
 namespace coterie {
@@ -36,7 +38,9 @@ constexpr std::uint16_t format_autopilot = 10;
 // The format version for epochs that allow large changes, flushes and size limits.
 constexpr std::uint16_t format_large_changes = 11;
 // The format version for epochs in which a bucket has a rate limit.
-constexpr std::uint16_t format = 12;
+constexpr std::uint16_t format_rates = 12;
+// The format version for epochs in which a bucket has an index.
+constexpr std::uint16_t format = 13;
 constexpr std::size_t checksum_bytes = 8;
 constexpr std::size_t members_with_short_places = 256;
 
@@ -96,7 +100,8 @@ void write(ByteWriter& writer, const autopilot::State& state) {
 }
 
 std::uint16_t format_of(const EpochContents& contents) {
-  if (std::ranges::any_of(contents.buckets, &Bucket::has_max_rate)) return format;
+  if (has_indexes(contents.buckets)) return format;
+  if (std::ranges::any_of(contents.buckets, &Bucket::has_max_rate)) return format_rates;
   if (contents.has_large_changes) return format_large_changes;
   if (contents.uses_autopilot()) return format_autopilot;
   if (uses_sites(contents)) return format_sites;
@@ -149,9 +154,18 @@ void write(ByteWriter& writer, const Bucket& bucket, std::uint16_t version) {
     write(writer, missed.node);
     writer.varint(missed.flush);
   }
-  if (version < format) return;
+  if (version < format_rates) return;
   writer.varint(bucket.max_requests_per_second);
   writer.varint(bucket.max_bytes_per_second);
+  if (version < format) return;
+  writer.varint(bucket.indexes.size());
+  for (const Index& index : bucket.indexes) {
+    writer.u64(index.id);
+    writer.sized(index.name);
+    writer.u8(std::to_underlying(index.form));
+    writer.varint(index.fields.size());
+    for (const std::string& field : index.fields) writer.sized(field);
+  }
 }
 
 /// Writes node ids in short form, as indexes in the list of members.
@@ -209,7 +223,7 @@ Bytes encode_contents(const EpochContents& contents) {
   }
   if (version >= format_packed) writer.u8(contents.has_transactions ? 1 : 0);
   if (version >= format_feeds) writer.varint(contents.departures);
-  if (version >= format) writer.u8(contents.has_large_changes ? 1 : 0);
+  if (version >= format_rates) writer.u8(contents.has_large_changes ? 1 : 0);
   if (version >= format_sites) {
     write(writer, contents.sites);
     write(writer, contents.new_sites);
@@ -293,7 +307,7 @@ class Decoder {
     out_.next_revision_base = reader_.varint();
     if (format_ >= format_packed) out_.has_transactions = reader_.u8() != 0;
     if (format_ >= format_feeds) out_.departures = reader_.varint();
-    if (format_ >= format) out_.has_large_changes = reader_.u8() != 0;
+    if (format_ >= format_rates) out_.has_large_changes = reader_.u8() != 0;
   }
 
   Result<void> read_sites() {
@@ -404,7 +418,7 @@ class Decoder {
         bucket.missed_flushes.push_back({.node = read_id<NodeId>(), .flush = reader_.varint()});
       }
     }
-    if (format_ >= format) {
+    if (format_ >= format_rates) {
       bucket.max_requests_per_second = reader_.varint();
       bucket.max_bytes_per_second = reader_.varint();
     }
@@ -418,6 +432,22 @@ class Decoder {
     bucket.compression = static_cast<Compression>(compression);
     bucket.key_layout = static_cast<KeyLayout>(layout);
     if (database != 0) bucket.database_number = static_cast<std::uint32_t>(database - 1);
+    return format_ >= format ? read_indexes(bucket) : Result<void>();
+  }
+
+  Result<void> read_indexes(Bucket& bucket) {
+    const std::uint64_t count = reader_.varint();
+    if (!reader_.ok() || count > limits::indexes_a_bucket) return corrupt("too many indexes");
+    for (std::uint64_t i = 0; i < count; ++i) {
+      Index& index = bucket.indexes.emplace_back();
+      index.id = reader_.u64();
+      index.name = reader_.sized();
+      index.form = static_cast<TermForm>(reader_.u8());
+      const std::uint64_t fields = reader_.varint();
+      if (!reader_.ok() || fields > limits::index_fields) return corrupt("a malformed index");
+      if (index.form > TermForm::hashed) return newer("an index");
+      while (index.fields.size() < fields) index.fields.emplace_back(reader_.sized());
+    }
     return {};
   }
 

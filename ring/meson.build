@@ -1,6 +1,6 @@
 ring_lib = static_library('coterie_ring',
   'assignment_flow.cc', 'autopilot_state.cc', 'birth.cc', 'bucket_entries.cc', 'epoch.cc', 'epoch_check.cc',
-  'epoch_codec.cc', 'feeds.cc', 'file_store.cc', 'lineage.cc', 'node_names.cc', 'owner_order.cc',
+  'epoch_codec.cc', 'feeds.cc', 'file_store.cc', 'indexes/definitions.cc', 'lineage.cc', 'node_names.cc', 'owner_order.cc',
   'partition_marks.cc', 'placement.cc', 'shares.cc', 'sites.cc', 'succession.cc', 'tilts.cc', 'token.cc',
   'autopilot/balancer.cc', 'autopilot/budget.cc', 'autopilot/decision.cc', 'autopilot/healing.cc',
   'autopilot/situation.cc',

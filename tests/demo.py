@@ -28,6 +28,7 @@ WORDNET = [("n", "noun"), ("v", "verb"), ("a", "adj"), ("r", "adv")]
 SYNSETS = 117_659
 WORDNET_FOLDER = "/usr/share/wordnet"
 UNICODE_FILE = "/usr/share/unicode/UnicodeData.txt"
+CURRENCY = "Sc"  # Unicode's category of currency symbols
 
 
 class Failed(Exception):
@@ -62,13 +63,18 @@ def wordnet_records():
                     yield letter + line[:8], line.rstrip("\n")
 
 
-def unicode_records():
+def unicode_rows() -> list[list[str]]:
+    """Returns the code, name, category and further properties of each character."""
     if not has_real_data():
-        yield from made_up_records(30_000)
-        return
-    with open(UNICODE_FILE, encoding="utf-8", newline="") as lines:
-        for line in lines:
-            yield line.split(";", 1)[0], line.rstrip("\n")
+        return [[f"{number:04X}", f"SIGN {number}", "So" if number % 500 else CURRENCY, ""]
+                for number in range(30_000)]
+    with open(UNICODE_FILE, encoding="utf-8") as lines:
+        return [line.rstrip("\n").split(";", 3) for line in lines]
+
+
+def unicode_records():
+    for code, name, category, properties in unicode_rows():
+        yield code, json.dumps({"name": name, "category": category, "properties": properties})
 
 
 def write_tsv(path, records):
@@ -358,6 +364,30 @@ def ask_redis(name: str, command: str, expected: str) -> None:
     say(f"  Redis protocol, peer {name}: {command} -> {expected}")
 
 
+def run_shown(program: str, words: str, *options: str) -> str:
+    """Shows a command without its `options`, runs it, and returns its output."""
+    say(f"$ {os.path.basename(program)} {words}")
+    done = subprocess.run([program, *words.split(), *options], capture_output=True, text=True)
+    if done.returncode != 0:
+        raise Failed(f"this command ended with {done.returncode}: {done.stderr}")
+    return done.stdout
+
+
+def find_currencies() -> None:
+    """Queries the index, and compares the result with the file."""
+    say("\nThe currency symbols among them, found by an index while peer three is dead:")
+    out = run_shown(COTERIE, f"find --bucket unicode by_category {CURRENCY} --json",
+                    f"--seed=127.0.0.1:{CLIENT_PORT['one']}")
+    found = [(json.loads(record["value"])["name"], record["key"])
+             for record in map(json.loads, out.splitlines())]
+    wanted = sorted((name, code) for code, name, kind, _ in unicode_rows() if kind == CURRENCY)
+    if found != wanted:
+        raise Failed(f"the query found {found}, but the file has {wanted}")
+    for name, code in found[:3]:
+        say(f"  U+{code} {name}")
+    say(f"  and {len(found) - 3} more: exactly those in the file, sorted by name")
+
+
 def run(cluster):
     files = prepare(cluster.directory)
     wordnet, synsets = files["wordnet"]
@@ -369,6 +399,8 @@ def run(cluster):
     cluster.wait_for_all("three peers alive")
     cluster.show_status("before")
     say(f"console, while the demo runs: http://127.0.0.1:{7403 + cluster.ports_above}/")
+    say("\nAn index will find Unicode's characters by their category:")
+    run_shown(ADMIN, "index create unicode by_category --field category --field name --wait")
 
     killed_at = []
 
@@ -400,6 +432,7 @@ def run(cluster):
     say("\nUnicode's characters, with two of three peers:")
     done, seconds = import_all(unicode, "unicode", living, Bar("import, W=2 of 3", characters))
     records, write_seconds = records + done, write_seconds + seconds
+    find_currencies()
 
     sets = [("wordnet", wordnet, synsets), ("unicode", unicode, characters), *more]
     say("\nEvery record read back through the two that live (R=2), compared byte for byte:")

@@ -25,7 +25,8 @@ unit_main = declare_dependency(
 subdir('sim/env')
 
 foreach folder : ['base', 'wire', 'env', 'ring', 'gossip', 'storage', 'coordinator', 'registers', 'replica',
-                'transfer', 'node', 'client', 'admin', 'redis', 'accounts', 'bench', 'backup', 's3', 'eviction']
+                'transfer', 'node', 'client', 'admin', 'redis', 'accounts', 'bench', 'backup', 's3', 'eviction',
+                'index']
   subdir('unit' / folder)
 endforeach
 subdir('sim')

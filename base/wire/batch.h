@@ -102,15 +102,15 @@ struct RangeRead {
   bool descends = false;  ///< the reply begins with the highest sort key
   RangeShape shape = RangeShape::records;
 
-  /// Returns true if the request uses options that older nodes do not know. Only the reply to such
-  /// a request can have `next`.
+  /// Returns true if the request uses options that older nodes do not know. A node sets
+  /// RangeReply::next only for such a request.
   [[nodiscard]] bool has_options() const { return descends || shape != RangeShape::records; }
 };
 
 /// The name of the function that removes a range of records. It takes a RangeRead, and uses only
-/// `from` and `to`. It returns a RangeReply whose `count` is the number of removed records. If the
-/// reply has `has_more`, the function has removed only expired records, and the caller must call it
-/// again.
+/// `from` and `to`. It returns a RangeReply whose `count` is the number of removed records. A range
+/// with many expired records takes several calls: the first ones remove only expired records, and
+/// set `has_more`.
 inline constexpr BytesView remove_range_function = "remove_range";
 
 struct RangeRecord {

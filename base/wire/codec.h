@@ -7,6 +7,7 @@
 #include "base/wire/messages_changes.h"
 #include "base/wire/messages_epochs.h"
 #include "base/wire/messages_feed.h"
+#include "base/wire/messages_indexes.h"
 #include "base/wire/messages_marks.h"
 #include "base/wire/messages_redis.h"
 #include "base/wire/messages_registers.h"

@@ -60,6 +60,9 @@ constexpr auto known_values(Purging) {
 constexpr auto known_values(RangeShape) {
   return std::pair(RangeShape{}, RangeShape::count);
 }
+constexpr auto known_values(TermType) {
+  return std::pair(TermType{}, TermType::word);
+}
 constexpr auto known_values(ValueType) {
   return std::pair(ValueType{}, ValueType::map);
 }

@@ -109,6 +109,11 @@ enum class Kind : std::uint16_t {
 
   remove_range = 122,
   remove_range_reply = 123,
+
+  find = 124,
+  find_reply = 125,
+  index_scan = 126,
+  index_scan_reply = 127,
 };
 
 /// The header of every frame. It has these 24 bytes, little-endian:

@@ -6,6 +6,7 @@
 
 #include "base/account_limits.h"
 #include "base/activity_limits.h"
+#include "base/index_limits.h"
 #include "base/wire/fields.h"
 
 namespace coterie::wire {

@@ -52,6 +52,8 @@ namespace coterie::admin_tool {
 [[nodiscard]] Command user_command();
 // Defined in commands/bucket_command.cc:
 [[nodiscard]] Command bucket_command();
+// Defined in commands/index_command.cc:
+[[nodiscard]] Command index_command();
 // Defined in commands/certificates_command.cc:
 [[nodiscard]] Command certificates_command();
 // Defined in commands/keys_command.cc:

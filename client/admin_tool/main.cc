@@ -21,17 +21,17 @@ using namespace coterie::admin_tool;
 
 /// All commands, in the order of --help.
 std::vector<Command> all_commands() {
-  return {
-      status_command(),        doctor_command(),        bundle_command(),    members_command(),
-      ring_command(),          explain_command(),       handoff_command(),   repair_command(),
-      verify_command(),        scrub_command(),         compact_command(),   join_command(),
-      leave_command(),         replace_command(),       weight_command(),    zone_command(),
-      site_command(),          replicas_command(),      remove_command(),    balance_command(),
-      plan_command(),          commit_command(),        unstage_command(),   clear_command(),
-      abort_command(),         pause_command(),         resume_command(),    autopilot_command(),
-      drain_command(),         bucket_command(),        backup_command(),    restore_command(),
-      verify_backup_command(), force_lineage_command(), transfers_command(), config_command(),
-      certificates_command(),  keys_command(),          user_command(),      local_command()};
+  return {status_command(),  doctor_command(),        bundle_command(),        members_command(),
+          ring_command(),    explain_command(),       handoff_command(),       repair_command(),
+          verify_command(),  scrub_command(),         compact_command(),       join_command(),
+          leave_command(),   replace_command(),       weight_command(),        zone_command(),
+          site_command(),    replicas_command(),      remove_command(),        balance_command(),
+          plan_command(),    commit_command(),        unstage_command(),       clear_command(),
+          abort_command(),   pause_command(),         resume_command(),        autopilot_command(),
+          drain_command(),   bucket_command(),        index_command(),         backup_command(),
+          restore_command(), verify_backup_command(), force_lineage_command(), transfers_command(),
+          config_command(),  certificates_command(),  keys_command(),          user_command(),
+          local_command()};
 }
 
 constexpr const char* exit_codes =

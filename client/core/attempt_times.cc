@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "base/index_limits.h"
 #include "client/core/backoff.h"
 
 namespace coterie::client {
@@ -14,6 +15,12 @@ constexpr int attempt_factor_between_sites = 5;
 }  // namespace
 
 Duration attempt_time(const Call& call, const Epoch& epoch, const Bucket& bucket, Duration usual) {
+  if (call.is_query()) {
+    // A node works on a query for up to query_try_time, or half of the deadline.
+    const Duration work = limits::query_try_time;
+    return std::max<Duration>(
+        usual, std::min<Duration>(work + usual, (call.deadline - call.began) * 2 / 3));
+  }
   if (!bucket.is_linearizable() || (epoch.sites().size() < 2 && epoch.new_sites().size() < 2))
     return usual;
   return std::clamp((call.deadline - call.began) / 2, usual, attempt_factor_between_sites * usual);

@@ -16,6 +16,7 @@
 #include "client/changes.h"
 #include "client/core/backup_request.h"
 #include "client/core/links.h"
+#include "client/query.h"
 #include "client/requests.h"
 
 namespace coterie::client {
@@ -60,6 +61,17 @@ struct RemoveRangeCall {
   Callback<RemovedRange> done;
 };
 
+/// A request for one page of a query.
+struct FindCall {
+  Query query;
+  Cursor cursor;  // the node's cursor, unchanged
+  FindOptions options;
+  Callback<ScanPage> done;
+  /// Any node can coordinate a query. Without a partition key, this random number picks the
+  /// partition whose owners are asked. That spreads the load over all nodes and their shards.
+  std::uint64_t spread = 0;
+};
+
 struct BackupCall {
   BackupRequest request;
   Callback<Bytes> done;
@@ -84,8 +96,8 @@ struct Call {
     sent,
     pausing,  // waiting until the next retry is due
   };
-  using Request =
-      std::variant<GetCall, WriteCall, ScanCall, ApplyCall, BackupCall, FrameCall, RemoveRangeCall>;
+  using Request = std::variant<GetCall, WriteCall, ScanCall, ApplyCall, BackupCall, FrameCall,
+                               RemoveRangeCall, FindCall>;
 
   CallId id;
   Request request;
@@ -134,6 +146,7 @@ struct Call {
   [[nodiscard]] bool removes_range() const {
     return std::holds_alternative<RemoveRangeCall>(request);
   }
+  [[nodiscard]] bool is_query() const { return std::holds_alternative<FindCall>(request); }
   [[nodiscard]] bool is_write() const {
     if (const auto* backup = std::get_if<BackupCall>(&request)) return backup->request.is_restore;
     const auto* apply = std::get_if<ApplyCall>(&request);
@@ -150,6 +163,7 @@ struct Call {
   }
   /// Returns true if the time that the call takes says nothing about the load of its node.
   [[nodiscard]] bool has_own_pace() const {
+    if (is_query()) return true;
     const auto* frame = std::get_if<FrameCall>(&request);
     if (frame == nullptr) return std::holds_alternative<ScanCall>(request) || removes_range();
     const wire::Kind kind = wire::decode_header(frame->frame)->kind;

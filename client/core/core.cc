@@ -6,6 +6,7 @@
 
 #include "base/limits.h"
 #include "client/core/attempt_times.h"
+#include "client/core/find_request.h"
 
 namespace coterie::client {
 namespace {
@@ -531,7 +532,7 @@ Bytes ClientCore::frame_of(Call& call, const Bucket& bucket, TryId try_id, Insta
     return encode(call.request, bucket.id, envelope, {removal_window(call, source_.ring())});
   }
   const auto* scan = std::get_if<ScanCall>(&call.request);
-  const bool is_plain = std::holds_alternative<FrameCall>(call.request) ||
+  const bool is_plain = std::holds_alternative<FrameCall>(call.request) || call.is_query() ||
                         (scan != nullptr && scan->range.partition_key.empty());
   const auto window = [&] {
     return open_window(call, source_.ring(), links_.latency(call.target));
@@ -642,6 +643,7 @@ void ClientCore::on_reply(const Links::Sent& sent, const wire::FrameHeader& head
 
 void ClientCore::on_failure(Call& call, Error error, bool was_sent) {
   if (call.window.widen(error, env_.clock.now())) return wait_for(call, call.target);
+  if (was_sent && must_query_later(call, error)) return finish(call, std::move(error));
   // A rate limit says nothing about the node, which goes on serving other buckets.
   const bool is_limited = is_over_rate_limit(error);
   if (was_sent && !is_limited) health_.on_failure(call.target.node, error.code, env_.clock.now());
@@ -662,7 +664,8 @@ void ClientCore::on_failure(Call& call, Error error, bool was_sent) {
   call.was_last_sent = was_sent;
   if (was_sent) call.last_sent_error = error;
   call.last_error = std::move(error);
-  // Until its window has closed, a removal in doubt could delete what the caller writes next.
+  // A node may still execute a range delete whose answer was lost. So the call waits until that is
+  // impossible. Otherwise the delete could remove records that the caller writes afterwards.
   if (call.removes_range() && call.is_in_doubt)
     return try_after(call, limits::request_deadline_most);
   if (next == NextTry::none) return finish(call, last_error_of(call));

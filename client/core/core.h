@@ -67,6 +67,10 @@ class ClientCore final : public TransportHandler, private LinkUser {
   void remove_range(Range range, const RemoveRangeOptions& options, Callback<RemovedRange> done) {
     start(RemoveRangeCall{std::move(range), options, std::move(done)}, options.deadline);
   }
+  void find(Query query, Cursor cursor, const FindOptions& options, Callback<ScanPage> done) {
+    start(FindCall{std::move(query), std::move(cursor), options, std::move(done), random_.next()},
+          options.deadline);
+  }
   void apply(Batch batch, const ApplyOptions& options, Callback<Applied> done);
   void transact(Transaction transaction, const ApplyOptions& options, Callback<Applied> done) {
     start(transaction_call(std::move(transaction), options, std::move(done)), options.deadline);

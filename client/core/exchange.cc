@@ -10,6 +10,7 @@
 #include "base/wire/feature_bits.h"
 #include "base/wire/key_order.h"
 #include "base/wire/merging.h"
+#include "client/core/find_request.h"
 
 namespace coterie::client {
 namespace {
@@ -118,6 +119,11 @@ Result<void> validate(const RemoveRangeCall& call) {
   return validate(call.range);
 }
 
+Result<void> validate(const FindCall& call) {
+  if (auto fine = validate(call.options.r); !fine) return fine;
+  return check_find(call);
+}
+
 wire::SortKeyRange bounds_of(const Range& range) {
   return wire::with_prefix({range.sort_key_from, range.sort_key_to}, range.sort_key_prefix);
 }
@@ -126,13 +132,17 @@ bool is_shaped(const ScanOptions& options) {
   return options.descending || options.shape != RangeShape::records;
 }
 
-std::unexpected<Error> lacks_ranges(const std::string& what) {
+std::unexpected<Error> needs_newer_nodes(const std::string& what) {
   return fail(ErrorCode::unsupported_version,
               "a node runs an older release, which cannot " + what + "; upgrade all nodes");
 }
 
 std::unexpected<Error> lacks_shaped_scans() {
-  return lacks_ranges("scan in descending order, or return only keys or a count");
+  return needs_newer_nodes("scan in descending order, or return only keys or a count");
+}
+
+std::unexpected<Error> answers_another_request() {
+  return fail(ErrorCode::corrupt, "the node sent an answer to another kind of request");
 }
 
 Bytes encode_scan(const ScanCall& scan, BucketId bucket, const wire::Envelope& envelope) {
@@ -355,18 +365,33 @@ Result<Reply> read_put(const Write& write, BytesView body) {
   return out;
 }
 
+std::vector<ScanRecord> own_records(const std::vector<wire::ScanEntry>& entries) {
+  std::vector<ScanRecord> out;
+  out.reserve(entries.size());
+  for (const auto& entry : entries) {
+    out.push_back({.partition_key = Bytes(entry.partition_key),
+                   .sort_key = Bytes(entry.sort_key),
+                   .context = own(entry.context),
+                   .siblings = own(entry.siblings)});
+  }
+  return out;
+}
+
+Result<Reply> read_found(wire::Kind kind, BytesView body) {
+  if (kind != wire::Kind::find_reply) return answers_another_request();
+  const auto reply = wire::decode<wire::FindReply>(body);
+  if (!reply) return std::unexpected(reply.error());
+  return ScanPage{.records = own_records(reply->entries),
+                  .next = {Bytes(reply->cursor)},
+                  .is_last = reply->cursor.empty(),
+                  .count = reply->count};
+}
+
 Result<Reply> read_scan(const ScanCall& scan, BytesView body, std::uint32_t partitions) {
   const auto reply = wire::decode<wire::ScanReply>(body);
   if (!reply) return std::unexpected(reply.error());
   if (is_shaped(scan.options) && !reply->is_shaped) return lacks_shaped_scans();
-  ScanPage page{.count = reply->count};
-  page.records.reserve(reply->entries.size());
-  for (const auto& entry : reply->entries) {
-    page.records.push_back({.partition_key = Bytes(entry.partition_key),
-                            .sort_key = Bytes(entry.sort_key),
-                            .context = own(entry.context),
-                            .siblings = own(entry.siblings)});
-  }
+  ScanPage page{.records = own_records(reply->entries), .count = reply->count};
   const bool is_one_partition = !scan.range.partition_key.empty() || scan.range.partition;
   ScanPlace next{.partition = scan.partition, .cursor = Bytes(reply->cursor), .order = scan.order};
   if (reply->cursor.empty()) {
@@ -419,6 +444,7 @@ const std::string& bucket_of(const Call::Request& request) {
               [](const WriteCall& write) -> const std::string& { return write.write.key.bucket; },
               [](const ScanCall& scan) -> const std::string& { return scan.range.bucket; },
               [](const RemoveRangeCall& call) -> const std::string& { return call.range.bucket; },
+              [](const FindCall& call) -> const std::string& { return call.query.bucket; },
               [](const BackupCall& call) -> const std::string& { return call.request.bucket; },
               [](const FrameCall& call) -> const std::string& { return call.bucket; },
               [](const ApplyCall& apply) -> const std::string& { return apply.batch.bucket; }},
@@ -462,6 +488,11 @@ PartitionId partition_of(const Call::Request& request, const Epoch& epoch, Bucke
                 return key.empty() ? call.request.partition : of(key);
               },
               [&](const RemoveRangeCall& call) { return of(call.range.partition_key); },
+              [&](const FindCall& call) {
+                const Bytes& key = call.query.partition_key;
+                const PartitionId any{static_cast<std::uint32_t>(call.spread % epoch.partitions())};
+                return key.empty() ? any : of(key);
+              },
               [](const FrameCall& call) { return call.partition; },
               [&](const ApplyCall& apply) { return of(apply.batch.partition_key); }},
       request);
@@ -477,6 +508,7 @@ std::size_t bytes_of(const Call::Request& request) {
           },
           [](const ScanCall& scan) { return scan.range.partition_key.size(); },
           [](const RemoveRangeCall& call) { return call.range.partition_key.size(); },
+          [](const FindCall& call) { return bytes_of_find(call); },
           [](const BackupCall& call) { return call.request.arguments.size(); },
           [](const FrameCall& call) { return call.frame.size(); },
           [](const ApplyCall& apply) {
@@ -496,6 +528,7 @@ Result<void> validate(const Call::Request& request) {
                             [](const WriteCall& write) { return validate(write); },
                             [](const ScanCall& scan) { return validate(scan); },
                             [](const RemoveRangeCall& call) { return validate(call); },
+                            [](const FindCall& call) { return validate(call); },
                             [](const BackupCall&) { return Result<void>(); },
                             [](const FrameCall&) { return Result<void>(); },
                             [](const ApplyCall& apply) { return validate(apply); }},
@@ -512,8 +545,11 @@ Result<void> check_bucket(const Call::Request& request, const Bucket& bucket) {
 }
 
 Result<void> check_features(const Call::Request& request, std::uint64_t features) {
+  if (std::holds_alternative<FindCall>(request) && (features & wire::indexes_feature) == 0) {
+    return needs_newer_nodes("answer queries");
+  }
   if ((features & wire::ranges_feature) != 0) return {};
-  if (std::holds_alternative<RemoveRangeCall>(request)) return lacks_ranges("delete a range");
+  if (std::holds_alternative<RemoveRangeCall>(request)) return needs_newer_nodes("delete a range");
   const auto* scan = std::get_if<ScanCall>(&request);
   if (scan != nullptr && is_shaped(scan->options)) return lacks_shaped_scans();
   return {};
@@ -561,6 +597,7 @@ Bytes encode(const Call::Request& request, BucketId bucket, const wire::Envelope
               [&](const RemoveRangeCall& call) {
                 return encode_removal(call, bucket, envelope, attempt.not_after_ms);
               },
+              [&](const FindCall& call) { return encode_find(call, bucket, envelope); },
               [&](const FrameCall& call) { return in_envelope(call.frame, envelope); },
               [&](const auto&) { return encode_apply(request, bucket, {}, envelope); }},
       request);
@@ -636,6 +673,7 @@ Bytes encode_apply(const Call::Request& request, BucketId bucket, const ChangeNa
 Result<Reply> read_reply(const Call::Request& request, wire::Kind kind, BytesView body,
                          std::uint32_t partitions) {
   if (std::holds_alternative<FrameCall>(request)) return Bytes(body);
+  if (std::holds_alternative<FindCall>(request)) return read_found(kind, body);
   if (kind == wire::Kind::get_reply && std::holds_alternative<GetCall>(request)) {
     return read_get(body);
   }
@@ -654,7 +692,7 @@ Result<Reply> read_reply(const Call::Request& request, wire::Kind kind, BytesVie
     return read_removal(*removal, body);
   }
   if (kind == wire::Kind::apply_reply && removal == nullptr) return read_applied(request, body);
-  return fail(ErrorCode::corrupt, "the node sent an answer to another kind of request");
+  return answers_another_request();
 }
 
 void note_other_site(Reply& reply, const std::string& site) {
@@ -671,6 +709,7 @@ void succeed(Call::Request request, Reply reply) {
       Visitor{[&](GetCall& get) { get.done(std::get<GetResult>(std::move(reply))); },
               [&](WriteCall& write) { write.done(std::get<PutResult>(std::move(reply))); },
               [&](ScanCall& scan) { scan.done(std::get<ScanPage>(std::move(reply))); },
+              [&](FindCall& call) { call.done(std::get<ScanPage>(std::move(reply))); },
               [&](ApplyCall& apply) { apply.done(std::get<Applied>(std::move(reply))); },
               [&](RemoveRangeCall& call) { call.done(std::get<RemovedRange>(std::move(reply))); },
               [&](auto& call) { call.done(std::get<Bytes>(std::move(reply))); }},

@@ -24,6 +24,9 @@ bool depends_on_site(const Call::Request& request, const Bucket& bucket) {
     return is_local(removal->options.r, bucket.r_sites) ||
            is_local(removal->options.w, bucket.w_sites);
   }
+  if (const auto* find = std::get_if<FindCall>(&request)) {
+    return is_local(find->options.r, bucket.r_sites);
+  }
   if (const auto* get = std::get_if<GetCall>(&request))
     return is_local(get->options.r, bucket.r_sites);
   const auto* scan = std::get_if<ScanCall>(&request);

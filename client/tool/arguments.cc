@@ -62,6 +62,7 @@ struct Raw {
   std::string progress = "auto";
   bool prints_keys = false;
   bool counts = false;
+  std::vector<std::string> index_and_values;
 };
 
 Result<ProgressMode> parse_progress(const std::string& text) {
@@ -123,6 +124,17 @@ Result<void> interpret_export(const Raw& raw, Arguments& out) {
     return {};
   return fail(ErrorCode::invalid_argument,
               "--format rdb exports whole databases; leave out --keys-only, --count and --limit");
+}
+
+Result<void> interpret_find(const CLI::App& command, const Raw& raw, Arguments& out) {
+  if (command.count("--key") != 0 && out.key.empty()) {
+    return fail(ErrorCode::invalid_argument, "--key is empty");
+  }
+  out.query.index = raw.index_and_values.front();
+  for (std::size_t i = 1; i < raw.index_and_values.size(); ++i) {
+    out.query.equal.push_back(client::QueryValue::word(raw.index_and_values[i]));
+  }
+  return {};
 }
 
 Result<void> interpret(const Raw& raw, Arguments& out) {
@@ -246,6 +258,14 @@ std::vector<CLI::Option*> add_bounds(CLI::App& command, Arguments& out, const st
           command.add_option("--to", out.sort_key_to, verb + " sort keys before this one"),
           command.add_option("--prefix", out.sort_key_prefix,
                              verb + " sort keys that begin with this text")};
+}
+
+void add_shape(CLI::App& command, Arguments& out, Raw& raw) {
+  command.add_option("--limit", out.limit, "stop after this number of records")
+      ->check(CLI::Range(1, 1'000'000'000));
+  command.add_flag("--keys-only", raw.prints_keys, "print the keys without their values");
+  command.add_flag("--count", raw.counts, "print only the number of records")
+      ->excludes("--keys-only", "--limit");
 }
 
 void add_bulk(CLI::App& command, Arguments& out, Raw& raw, const std::string& examples,
@@ -457,11 +477,7 @@ CLI::App* add_export(CLI::App& app, Arguments& out, Raw& raw) {
   for (auto* bound : add_bounds(*command, out, "print only")) bound->needs(key);
   command->add_flag("--descending", out.is_descending, "begin with the highest sort key")
       ->needs(key);
-  command->add_option("--limit", out.limit, "stop after this number of records")
-      ->check(CLI::Range(1, 1'000'000'000));
-  command->add_flag("--keys-only", raw.prints_keys, "print the keys without their values");
-  command->add_flag("--count", raw.counts, "print only the number of records")
-      ->excludes("--keys-only", "--limit");
+  add_shape(*command, out, raw);
   command->add_option_function<std::uint32_t>(
       "--database", [&out](const std::uint32_t& number) { out.database = number; },
       "number that the database of --bucket gets in the RDB file");
@@ -476,6 +492,41 @@ CLI::App* add_export(CLI::App& app, Arguments& out, Raw& raw) {
                                  "file: 500ms, 2s; a number without a unit is milliseconds"),
             {.unit = 1ms, .least = 1ms, .most = limits::snapshot_pause_most});
   command->add_flag("--raw", out.is_raw, "print Redis data as the stored records");
+  return command;
+}
+
+CLI::App* add_find(CLI::App& app, Arguments& out, Raw& raw) {
+  auto* command = app.add_subcommand(
+      "find",
+      "Print the records that match a query of an index\n\nGive equal values for the first fields "
+      "of the index. --from, --to and --prefix limit the next field. A value such as 5 or true "
+      "matches the text, and also the number or truth value. To see the indexes, run: "
+      "cluster-admin index list");
+  add_common(*command, out, raw, true, false);
+  take_words(*command->add_option(
+      "index-and-values", raw.index_and_values,
+      "the name of the index, and then the equal values; write -- before a text that begins with "
+      "a dash"));
+  const auto add_bound = [command](const char* name, std::optional<client::QueryValue>& bound,
+                                   const char* help) {
+    command->add_option_function<std::string>(
+        name, [to = &bound](const std::string& text) { *to = client::QueryValue::word(text); },
+        help);
+  };
+  add_bound("--from", out.query.from, "match the values from this one on");
+  add_bound("--to", out.query.to, "match the values before this one");
+  add_bound("--prefix", out.query.prefix, "match the texts that begin with this text");
+  command->add_option("--key", out.key, "match only the records with this partition key");
+  command->add_flag("--descending", out.is_descending, "begin with the highest value");
+  add_shape(*command, out, raw);
+  command->add_option("--format", raw.format, "format of the output; the default is tsv")
+      ->check(CLI::IsMember({"tsv", "jsonl"}));
+  command->footer(
+      "Examples:\n"
+      "  coterie find -b users by_email ann@example.org\n"
+      "  coterie find -b orders by_customer ann --from 2027 --descending --limit 20\n"
+      "  coterie find -b users by_name --prefix An --keys-only\n"
+      "  coterie find -b weather by_degrees --from -5 --to 5 --count");
   return command;
 }
 
@@ -506,6 +557,7 @@ Commands add_commands(CLI::App& app, Arguments& out, Raw& raw) {
   for (const CLI::App* typed : add_typed_commands(app, out, raw)) {
     all.emplace_back(typed, Command::typed);
   }
+  all.emplace_back(add_find(app, out, raw), Command::find);
   all.emplace_back(add_watch(app, out, raw), Command::watch);
   all.emplace_back(add_lock(app, out, raw), Command::lock);
   all.emplace_back(add_elect(app, out, raw), Command::elect);
@@ -558,6 +610,9 @@ std::variant<Arguments, int> parse_arguments(int argc, const char* const* argv) 
   auto good = out.command == Command::remove
                   ? interpret_removal(*app.get_subcommand("delete"), words, out)
                   : interpret_export(raw, out);
+  if (good && out.command == Command::find) {
+    good = interpret_find(*app.get_subcommand("find"), raw, out);
+  }
   if (good) good = interpret(raw, out);
   if (!good) {
     std::fprintf(stderr, "coterie: %s\n", good.error().message.c_str());

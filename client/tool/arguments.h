@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "client/cli/access.h"
 #include "client/options.h"
+#include "client/query.h"
 #include "client/tool/coordination.h"
 #include "client/tool/feed_options.h"
 #include "client/tool/files/choice.h"
@@ -32,6 +33,7 @@ enum class Command : std::uint8_t {
   elect,
   import,
   export_,
+  find,
   compare
 };
 
@@ -76,6 +78,8 @@ struct Arguments {
   Coordination coordination;
   TypedChoice typed;
   FeedChoice feed;
+  // The index and the values of `find`. Its other options are those of `export`.
+  client::Query query;
   // The fields from here on belong to the commands `import`, `export` and `compare`.
 
   // The output format of `export`. For `import` and `compare`, the input format is in `file`.

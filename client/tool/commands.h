@@ -35,6 +35,7 @@ namespace coterie::tool {
 /// Runs `import --dry-run`, which does not contact the cluster.
 [[nodiscard]] Exit run_dry_import(const Arguments& arguments);
 [[nodiscard]] Exit run_export(const Arguments& arguments, client::Client& client);
+[[nodiscard]] Exit run_find(const Arguments& arguments, client::Client& client);
 
 [[nodiscard]] client::Key key_of(const Arguments& arguments);
 [[nodiscard]] client::Range range_of(const Arguments& arguments);

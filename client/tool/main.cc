@@ -66,6 +66,8 @@ Exit run(Arguments arguments) {
       return run_import_or_compare(arguments, *client);
     case Command::export_:
       return run_export(arguments, *client);
+    case Command::find:
+      return run_find(arguments, *client);
   }
   return Exit::usage;
 }

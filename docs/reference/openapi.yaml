@@ -171,16 +171,13 @@ paths:
         - {name: to, in: query, description: "All sort keys are below this one, in both directions. It needs `key`.", schema: {type: string}}
         - {name: prefix, in: query, description: "All sort keys begin with this. It narrows `from` and `to`, and needs `key`.", schema: {type: string}}
         - {name: descending, in: query, description: Begins with the highest sort key. It needs `key`., schema: {type: boolean, default: false}}
-        - name: only
-          in: query
-          description: With `keys`, the answer is a KeyPage. With `count`, it is a CountPage, and `limit` has no effect.
-          schema: {enum: [keys, count]}
+        - $ref: "#/components/parameters/only"
         - name: partition
           in: query
           description: Reads only this partition of the bucket, so that several readers can share the work.
           schema: {type: integer, minimum: 0}
-        - {name: limit, in: query, description: The most records of a page., schema: {type: integer, minimum: 1, maximum: 1000, default: 1000}}
-        - {name: cursor, in: query, description: The cursor of the page before. Keep the other parameters., schema: {type: string}}
+        - $ref: "#/components/parameters/limit"
+        - $ref: "#/components/parameters/cursor"
       responses:
         "200":
           description: A page. It may be short or empty although more follow.
@@ -215,6 +212,69 @@ paths:
             Coterie-Warning: {$ref: "#/components/headers/Warning"}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Deleted"}}
+        default: {$ref: "#/components/responses/Failure"}
+
+  /v1/buckets/{bucket}/indexes:
+    get:
+      operationId: indexes
+      summary: Lists the indexes of a bucket. `cluster-admin index` creates and drops them, and shows their progress.
+      parameters:
+        - $ref: "#/components/parameters/bucket"
+      responses:
+        "200":
+          description: The definitions of the indexes.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [indexes]
+                properties:
+                  indexes: {type: array, items: {$ref: "#/components/schemas/Index"}}
+        default: {$ref: "#/components/responses/Failure"}
+
+  /v1/buckets/{bucket}/indexes/{index}:
+    description: |
+      A query gives equal values for the first fields of the index. It may limit the next field by `from`, `to` and `prefix`.
+      It needs the right to read the whole bucket, also with `key`.
+      While the index is being built, the answer is 503 with `Retry-After`.
+    parameters:
+      - $ref: "#/components/parameters/bucket"
+      - {name: index, in: path, required: true, description: The name of the index., schema: {type: string, minLength: 1}}
+      - {name: key, in: query, description: Only the records of this partition key match., schema: {type: string, minLength: 1}}
+      - $ref: "#/components/parameters/key_encoding"
+      - {name: descending, in: query, description: Begins with the highest value., schema: {type: boolean, default: false}}
+      - $ref: "#/components/parameters/only"
+      - $ref: "#/components/parameters/limit"
+      - $ref: "#/components/parameters/cursor"
+      - $ref: "#/components/parameters/r"
+    get:
+      operationId: find
+      summary: Reads one page of the records that match a query, in the order of the index.
+      description: |
+        A URL has no types. So `7` stands for the text and for the number, and `true` for the text and for the boolean.
+        An empty parameter is the empty text. With `key_encoding=base64`, these four parameters are in Base64, too.
+      parameters:
+        - name: value
+          in: query
+          description: The equal values. Repeat the parameter for each field, in the order of the fields.
+          style: form
+          explode: true
+          schema: {type: array, maxItems: 4, items: {type: string}}
+        - {name: from, in: query, description: "The lowest value of the next field, in both directions.", schema: {type: string}}
+        - {name: to, in: query, description: "The next field is below this value, in both directions.", schema: {type: string}}
+        - {name: prefix, in: query, description: The next field is a text that begins with this., schema: {type: string}}
+      responses:
+        "200": {$ref: "#/components/responses/Found"}
+        default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: findTyped
+      summary: Is the same as GET, with typed values in the body. It only reads, so it is safe to repeat.
+      requestBody:
+        required: true
+        content:
+          application/json: {schema: {$ref: "#/components/schemas/Query"}}
+      responses:
+        "200": {$ref: "#/components/responses/Found"}
         default: {$ref: "#/components/responses/Failure"}
 
   /v1/buckets/{bucket}/batch:
@@ -430,6 +490,13 @@ components:
     w: {name: w, in: query, description: How many owners must hold a write., schema: {$ref: "#/components/schemas/Quorum"}}
     sloppy: {name: sloppy, in: query, description: Whether other nodes may stand in for owners. The bucket must allow it., schema: {type: boolean}}
     durability: {name: durability, in: query, schema: {enum: [commit, interval]}}
+    only:
+      name: only
+      in: query
+      description: With `keys`, the answer is a KeyPage. With `count`, it is a CountPage, and `limit` has no effect.
+      schema: {enum: [keys, count]}
+    limit: {name: limit, in: query, description: The most records of a page., schema: {type: integer, minimum: 1, maximum: 1000, default: 1000}}
+    cursor: {name: cursor, in: query, description: The cursor of the page before. Keep the other parameters., schema: {type: string}}
     part: {name: part, in: query, description: "Which of the `parts` readers this is, from 1.", schema: {type: integer, minimum: 1, default: 1}}
     parts: {name: parts, in: query, description: How many readers share the bucket., schema: {type: integer, minimum: 1, default: 1}}
     context:
@@ -469,6 +536,15 @@ components:
         Coterie-Weak: {$ref: "#/components/headers/Weak"}
         Coterie-Stand-Ins: {$ref: "#/components/headers/StandIns"}
         ETag: {$ref: "#/components/headers/ETag"}
+    Found:
+      description: A page of a query. It may be short or empty although more follow.
+      content:
+        application/json:
+          schema:
+            anyOf:
+              - $ref: "#/components/schemas/Page"
+              - $ref: "#/components/schemas/KeyPage"
+              - $ref: "#/components/schemas/CountPage"
     Feed:
       description: |
         One JSON document on each line. A page comes at least every 5 seconds, so longer silence means a broken connection.
@@ -512,7 +588,7 @@ components:
         | 507 | `read_only`, `hints_full`, `refused` (the bucket is at its size limit) |
         | 500 | any other |
       headers:
-        Retry-After: {description: "With 429, the seconds to wait, rounded up.", schema: {type: string, pattern: "^[0-9]+$"}}
+        Retry-After: {description: "The seconds to wait, rounded up. Present with 429, and with a 503 whose error has `retry_after_ms`.", schema: {type: string, pattern: "^[0-9]+$"}}
         Coterie-Warning: {$ref: "#/components/headers/Warning"}
       content:
         application/json: {schema: {$ref: "#/components/schemas/Failure"}}
@@ -648,6 +724,28 @@ components:
         next:
           description: Present unless it is `done`. All records below this sort key are deleted. Pass it as `from`, unless it is empty.
           $ref: "#/components/schemas/Bytes"
+
+    Index:
+      type: object
+      required: [name, fields, terms]
+      properties:
+        name: {type: string}
+        fields: {type: array, description: "Paths such as `address.city`. The field `.` is the value itself, or the members of a set.", items: {type: string}}
+        terms:
+          description: An index with `hashed` terms finds only equal values. With `shown`, the terms are readable also on the disks of nodes that encrypt.
+          enum: [plain, shown, hashed]
+    Query:
+      type: object
+      description: The fields mean what the parameters of the GET mean. A null is an error.
+      additionalProperties: false
+      properties:
+        equal: {type: array, maxItems: 4, items: {$ref: "#/components/schemas/QueryValue"}}
+        from: {$ref: "#/components/schemas/QueryValue"}
+        to: {$ref: "#/components/schemas/QueryValue"}
+        prefix: {$ref: "#/components/schemas/Bytes"}
+    QueryValue:
+      description: It matches only values of its own type. Integers of 64 bits stay exact.
+      oneOf: [{$ref: "#/components/schemas/Bytes"}, {type: number}, {type: boolean}]
 
     Operations: {type: array, minItems: 1, items: {$ref: "#/components/schemas/Operation"}}
     Operation:

@@ -19,6 +19,7 @@
 #include "node/accounts/visitor.h"
 #include "node/admin/api/orders.h"
 #include "node/admin/api/users_admin.h"
+#include "node/admin/indexes/index_orders.h"
 #include "node/admin/routes.h"
 
 namespace coterie::admin {
@@ -32,55 +33,28 @@ using Json = nlohmann::ordered_json;
 /// Users with the role `monitor` may GET these paths. The responses show a record's key only if
 /// HttpRequest::may_read allows it.
 constexpr std::string_view monitor_paths[] = {
-    "/metrics",    "/v1/activity", "/v1/changes",   "/v1/compact",   "/v1/config",
-    "/v1/handoff", "/v1/keys",     "/v1/members",   "/v1/repair",    "/v1/ring",
-    "/v1/scrub",   "/v1/status",   "/v1/transfers", "/v1/autopilot", "/v1/buckets"};
+    "/metrics",      "/v1/activity",  "/v1/changes", "/v1/compact", "/v1/config", "/v1/handoff",
+    "/v1/keys",      "/v1/members",   "/v1/repair",  "/v1/ring",    "/v1/scrub",  "/v1/status",
+    "/v1/transfers", "/v1/autopilot", "/v1/buckets", "/v1/indexes"};
 /// The administrator of a bucket may POST these actions to /v1/changes.
 constexpr std::string_view bucket_actions[] = {"create_bucket", "set_bucket", "delete_bucket"};
 /// The fields of an order whose string values may appear in the audit log. Other fields may hold
-/// secrets.
-constexpr std::string_view shown_fields[] = {"action",
-                                             "address",
-                                             "bucket",
-                                             "by",
-                                             "change",
-                                             "durability",
-                                             "hash",
-                                             "id",
-                                             "kind",
-                                             "lost",
-                                             "member",
-                                             "name",
-                                             "names",
-                                             "node",
-                                             "partition",
-                                             "prefix",
-                                             "r",
-                                             "replicas",
-                                             "resolver",
-                                             "role",
-                                             "sloppy",
-                                             "version",
-                                             "target",
-                                             "time_to_live_s",
-                                             "w",
-                                             "weight",
-                                             "what",
-                                             "zone",
-                                             "site",
-                                             "redis_database",
-                                             "redis_layout",
-                                             "compression",
-                                             "feed_s",
-                                             "max_bytes",
-                                             "evict",
-                                             "max_bytes_per_second",
-                                             "max_requests_per_second"};
+/// secrets. Each name stands between spaces.
+constexpr std::string_view shown_fields =
+    " action address bucket by change compression durability evict feed_s fields hash id kind lost "
+    "max_bytes max_bytes_per_second max_requests_per_second member name names node partition "
+    "prefix r redis_database redis_layout replicas resolver role site sloppy target terms "
+    "time_to_live_s version w weight what zone ";
 
 bool is_public(const HttpRequest& request) {
   return !request.is_post &&
          (request.path == "/healthz" || request.path == "/livez" || request.path == "/readyz" ||
           request.path == "/" || request.path.starts_with("/console/"));
+}
+
+bool asks_for_shown_terms(const HttpRequest& request) {
+  const auto order = nlohmann::json::parse(request.body, nullptr, false);
+  return order.contains("terms") && order.at("terms") == "shown";
 }
 
 std::optional<Error> objection(const User& user, const HttpRequest& request) {
@@ -94,6 +68,16 @@ std::optional<Error> objection(const User& user, const HttpRequest& request) {
     // These handlers check for themselves whether the user may read the key.
     if (request.path == "/v1/explain" || request.path == "/v1/records") return std::nullopt;
     if (std::ranges::count(monitor_paths, request.path) > 0) return unless({.role = Role::monitor});
+  } else if (request.path == "/v1/indexes") {
+    if (asks_for_shown_terms(request)) {
+      Error why = lacks(user, {.role = Role::admin});
+      why.message.insert(0,
+                         "only an administrator of the cluster may allow readable values on "
+                         "encrypted disks (--plain-terms): ");
+      return why;
+    }
+    const std::string bucket = bucket_of_index_order(request);
+    if (!bucket.empty()) return unless({Role::admin, accounts::Scope::bucket, bucket});
   } else if (request.path == "/v1/changes") {
     const Order order = read_order(request).value_or(Order());
     if (std::ranges::count(bucket_actions, field(order, "action")) > 0) {
@@ -107,10 +91,13 @@ void add_fields(accounts::Audit::Entry& entry, const std::string& body) {
   const Json order = Json::parse(body, nullptr, false);
   if (!order.is_object()) return;
   for (const auto& [key, value] : order.items()) {
-    const bool is_listed = std::ranges::count(shown_fields, key) > 0;
+    const bool is_listed = !key.contains(' ') && shown_fields.contains(" " + key + " ");
     if (!is_listed && entry.details.size() >= limits::audit_details) continue;
     std::string text = "(hidden)";
     if (value.is_string() && is_listed) text = value.get<std::string>();
+    const auto is_text = [](const Json& each) { return each.is_string(); };
+    if (key == "fields" && value.is_array() && std::all_of(value.begin(), value.end(), is_text))
+      text = value.dump();
     if ((value.is_number() || value.is_boolean()) && key != "password" && key != "secret")
       text = value.dump();
     entry.details.emplace(key, std::move(text));
@@ -149,6 +136,8 @@ class Guard {
     if (request.path == "/v1/whoami" && !request.is_post) return who_am_i(*user, accounts_.mode());
     if (*user != &local_) visitor.note_request();
     if (*user == nullptr) return refusal(visitor.must_log_in());
+    // The handler of this path checks the rights for each key, and records the writes.
+    if (request.path == data_path) return serve(request, visitor, **user);
     accounts::Audit::Entry entry{.event = request.is_post ? "order" : "look",
                                  .user = (*user)->name,
                                  .origin = visitor.origin(),

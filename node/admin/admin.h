@@ -13,9 +13,10 @@ namespace coterie::admin {
 class Admin {
  public:
   /// Opens the door. Returns `io` if it cannot listen on doors.admin. The message says what to do.
-  /// Call this before the node runs.
+  /// Call this before the node runs. `records` makes the server behind the console's page Records.
   [[nodiscard]] static Result<std::unique_ptr<Admin>> open(Node& node,
-                                                           accounts::NodeAccounts& users);
+                                                           accounts::NodeAccounts& users,
+                                                           const Port& records);
 
  private:
   explicit Admin(Node& node) : asker_(node) {}

@@ -1,5 +1,6 @@
 #include "node/admin/routes.h"
 
+#include <algorithm>
 #include <chrono>
 #include <optional>
 #include <string_view>
@@ -25,6 +26,8 @@
 #include "node/admin/health/facts.h"
 #include "node/admin/health/readiness.h"
 #include "node/admin/health/verdict.h"
+#include "node/admin/indexes/index_orders.h"
+#include "node/admin/indexes/index_reports.h"
 #include "node/admin/metrics/metrics.h"
 #include "node/config/cluster_settings.h"
 
@@ -146,6 +149,25 @@ HttpAnswer bucket_sizes(const NodeStatus& status, const HttpRequest&, const Sour
   const auto reports = report_buckets(status, source);
   if (!reports) return refusal(reports.error());
   return {.body = buckets_document(*reports)};
+}
+
+HttpAnswer all_indexes(const NodeStatus& status, const HttpRequest&, const Source& source) {
+  if (status.view == nullptr) return refusal(forming(status));
+  const auto reports = source.activity();
+  if (!reports) return refusal(reports.error());
+  const Epoch& epoch = *status.view->epoch;
+  const auto holders = std::ranges::count(epoch.members(), false, &Member::is_witness);
+  if (std::ssize(survey_indexes(epoch, *reports).silent) == holders) {
+    return refusal({.code = ErrorCode::unavailable,
+                    .message = "no member reports its indexes now; see `cluster-admin status`"});
+  }
+  return {.body = indexes_document(epoch, *reports)};
+}
+
+HttpAnswer order_indexes(const NodeStatus& status, const HttpRequest& request,
+                         const Source& source) {
+  if (status.view == nullptr) return refusal(forming(status));
+  return answer_of(act_on_indexes(status, request, source));
 }
 
 HttpAnswer config(const NodeStatus& status, const HttpRequest&, const Source&) {
@@ -298,6 +320,8 @@ constexpr Route all_routes[] = {
     {"/v1/ring", "the owners of each partition; ?partition=NUMBER for one partition", ring},
     {"/v1/buckets", "the keys, bytes and size limit of each bucket in the whole cluster",
      bucket_sizes},
+    {"/v1/indexes", "the state and size of each index in the whole cluster; POST: create, drop",
+     all_indexes, order_indexes},
     {"/v1/explain",
      "the owners and copies of a record; ?key=TEXT or key_base64=, bucket=, sort_key=", explain},
     {"/v1/records", "the last records of a key; ?bucket=NAME, key=TEXT, from=SORT_KEY", records},

@@ -5,10 +5,12 @@
 #include <numeric>
 
 #include "base/check.h"
+#include "base/planted.h"
 #include "base/wire/feature_bits.h"
 #include "base/wire/upgrade_hold.h"
 #include "ring/bucket_kinds.h"
 #include "ring/feeds.h"
+#include "ring/indexes/definitions.h"
 #include "ring/sites.h"
 
 namespace coterie {
@@ -65,6 +67,10 @@ constexpr auto feature_rows = std::to_array<FeatureRow>({
     {wire::ranges_feature, "descending ranges and the deletion of ranges"},
     {wire::rate_limits_feature, "rate limits of buckets",
      [](const EpochContents& e) { return std::ranges::any_of(e.buckets, &Bucket::has_max_rate); }},
+    {wire::indexes_feature, "indexes",
+     [](const EpochContents& e) {
+       return has_indexes(e.buckets) && !is_planted("index old release");
+     }},
 });
 static_assert(wire::own_features ==
               std::accumulate(feature_rows.begin(), feature_rows.end(), std::uint64_t{0},

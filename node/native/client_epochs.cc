@@ -84,6 +84,7 @@ EpochContents as_known_to(std::uint64_t features, EpochContents contents) {
     bucket.eviction = Eviction::none;
     bucket.flusher = {};
     bucket.missed_flushes.clear();
+    bucket.indexes.clear();
   }
   if (!uses_sites(contents) || !knows(wire::sites_feature)) {
     hide_sites(contents);

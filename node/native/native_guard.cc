@@ -45,6 +45,12 @@ RecordUse use_of(const wire::RemoveRange& range) {
   return {accounts::Role::write, range.bucket, range.partition_key};
 }
 
+/// A query needs the whole bucket, also with a partition key. Its cursor may hold the term of any
+/// record.
+RecordUse use_of(const wire::Find& find) {
+  return {accounts::Role::read, find.bucket};
+}
+
 RecordUse use_of(const wire::Notes& notes) {
   return {accounts::Role::read, notes.bucket};
 }
@@ -84,6 +90,7 @@ Result<RecordUse> use_of(wire::Kind kind, BytesView body,
   if (kind == wire::Kind::put) return of(wire::decode<wire::Put>(body));
   if (kind == wire::Kind::scan) return of(wire::decode<wire::Scan>(body));
   if (kind == wire::Kind::remove_range) return of(wire::decode<wire::RemoveRange>(body));
+  if (kind == wire::Kind::find) return of(wire::decode<wire::Find>(body));
   if (kind == wire::Kind::notes) return of(wire::decode<wire::Notes>(body));
   if (kind != wire::Kind::apply) return RecordUse{};
   const auto apply = wire::decode<wire::Apply>(body);

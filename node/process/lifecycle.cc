@@ -112,6 +112,9 @@ ShardLifecycle::Options Lifecycle::options_of(ShardIndex shard, const Epoch& epo
   const Config& config = options_.config;
   ShardLifecycle::Options out;
   out.partitions = epoch.partitions();
+  for (const Bucket& bucket : epoch.buckets()) {
+    if (!bucket.indexes.empty()) out.indexed_buckets.push_back(bucket);
+  }
   out.has_lost_all = control_.recovery().has_value();
   out.has_other_copies = std::min(epoch.replicas(), epoch.new_replicas()) > 1;
   out.store.encryption.keys = config.storage.keys;

@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <string_view>
 
 #include "base/env/mailbox.h"
 #include "base/random.h"
@@ -12,6 +13,7 @@
 #include "node/config/host_rules.h"
 #include "node/coordinator/common/memory_gauge.h"
 #include "node/http/connection.h"
+#include "node/index/finder.h"
 #include "node/peers/shard_calls.h"
 #include "node/service/local_client.h"
 
@@ -23,6 +25,7 @@ struct Context {
   std::shared_ptr<Mailbox> mailbox;
   service::LocalClient& requests;
   ShardCalls& calls;
+  index::Finder& finder;
   accounts::Accounts& accounts;
   HostRules hosts;
   Random random;
@@ -33,6 +36,8 @@ struct Context {
   std::size_t unread_bytes = 0;  ///< the limit of the answers that clients have not read yet
   MemoryGauge memory = {};
   bool requires_tls = false;  ///< if true, only local programs get plain connections
+
+  std::string_view port = "http";  ///< the name of the port in the audit log
 
   /// The connections that must log in and have never done so, the oldest first.
   std::map<ConnectionId, http::Connection*> strangers = {};

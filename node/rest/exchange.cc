@@ -90,6 +90,7 @@ bool Exchange::find_route() {
   auto parameters = parse_parameters(request_.query, route_->parameters, std::move(path->name));
   if (!accepts(parameters)) return false;
   parameters_ = *std::move(parameters);
+  parameters_.index = std::move(path->index);
   bucket_name_ = std::move(path->bucket);
   return true;
 }
@@ -221,10 +222,7 @@ void Exchange::refuse(const Error& error, std::string_view lines, int status) {
   if (status == 0) status = status_of(error);
   Bytes all = head().append(lines);
   if (status == 401) all += "WWW-Authenticate: Basic realm=\"Coterie\", charset=\"UTF-8\"\r\n";
-  if (status == 429) {
-    const std::uint64_t seconds = (std::uint64_t{error.retry_after_ms} + 999) / 1000;
-    all.append("Retry-After: ").append(std::to_string(seconds)).append("\r\n");
-  }
+  append_retry_header(all, error, status);
   respond(status, all, failure_document(error));
 }
 

@@ -30,7 +30,8 @@ bool is_same_secret(std::string_view one, std::string_view other) {
 
 Guard::Guard(Context& context, const StreamEnds& ends)
     : context_(context),
-      visitor_(context.accounts, {.door = "http", .from = ends.theirs}, ends.certificate_user),
+      visitor_(context.accounts, {.door = context.port, .from = ends.theirs},
+               ends.certificate_user),
       is_encrypted_(ends.is_encrypted) {}
 
 Result<void> Guard::check_encryption(const http::Request& request) const {

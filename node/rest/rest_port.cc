@@ -18,6 +18,7 @@ struct NodeState {
   accounts::Accounts& accounts;
   HostRules hosts;
   bool requires_tls = false;
+  bool is_of_console = false;
   /// A register remembers each client that has changed it lately. So a node counts as one client.
   std::shared_ptr<service::ChangeNumbers> numbers =
       std::make_shared<service::ChangeNumbers>(random_bits());
@@ -26,11 +27,13 @@ struct NodeState {
 /// The state that the connections of one shard share.
 struct ShardState {
   ShardState(const NodeState& node, const Port::Parts& parts)
-      : requests(parts.shard.make_local_client("http", random_bits(), node.numbers)),
+      : requests(parts.shard.make_local_client(node.is_of_console ? "console" : "http",
+                                               random_bits(), node.numbers)),
         context{.loop = {parts.shard.clock(), parts.timers, parts.streams},
                 .mailbox = parts.mailbox,
                 .requests = *requests,
                 .calls = parts.shard.shard_calls(),
+                .finder = parts.shard.finder(),
                 .accounts = node.accounts,
                 .hosts = node.hosts,
                 .random = Random(parts.seed),
@@ -40,7 +43,8 @@ struct ShardState {
                 .value_bytes = parts.shard.options().value_bytes,
                 .unread_bytes = parts.shard.options().memory.unread_bytes,
                 .memory = parts.shard.options().memory_gauge,
-                .requires_tls = node.requires_tls} {}
+                .requires_tls = node.requires_tls,
+                .port = node.is_of_console ? "admin" : "http"} {}
 
   std::unique_ptr<service::LocalClient> requests;
   Context context;
@@ -77,6 +81,14 @@ Port make_port(const Config& config, accounts::Accounts& accounts, IsOwnHost is_
                 return last_words({why, status_of(why)});
               },
           .make_server = [node](const Port::Parts& parts) { return make_server(*node, parts); }};
+}
+
+Port make_console_port(accounts::Accounts& accounts) {
+  const auto node = std::make_shared<NodeState>(
+      NodeState{.accounts = accounts, .hosts = HostRules(), .is_of_console = true});
+  Port out;
+  out.make_server = [node](const Port::Parts& parts) { return make_server(*node, parts); };
+  return out;
 }
 
 }  // namespace coterie::rest

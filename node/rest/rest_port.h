@@ -11,4 +11,7 @@ namespace coterie::rest {
 [[nodiscard]] Port make_port(const Config& config, accounts::Accounts& accounts,
                              IsOwnHost is_certified);
 
+/// Returns a port without an address, to which the admin port hands the requests of the console.
+[[nodiscard]] Port make_console_port(accounts::Accounts& accounts);
+
 }  // namespace coterie::rest

@@ -6,6 +6,7 @@ namespace {
 using Body = Route::Body;
 
 constexpr std::string_view key_path = "/v1/buckets/{bucket}/keys/{key}";
+constexpr std::string_view index_path = "/v1/buckets/{bucket}/indexes/{index}";
 constexpr std::string_view feed_path = "/v1/buckets/{bucket}/feed";
 constexpr std::string_view reader_path = "/v1/buckets/{bucket}/readers/{reader}";
 
@@ -18,6 +19,10 @@ constexpr Route all_routes[] = {
      "key from to prefix key_encoding descending only partition limit cursor r sloppy"},
     {"DELETE", "/v1/buckets/{bucket}/keys", delete_range,
      "key from to prefix key_encoding r w sloppy durability"},
+    {"GET", "/v1/buckets/{bucket}/indexes", list_indexes},
+    {"GET", index_path, run_query,
+     "value from to prefix key key_encoding descending only limit cursor r"},
+    {"POST", index_path, run_query, "key key_encoding descending only limit cursor r", Body::json},
     {"POST", "/v1/buckets/{bucket}/batch", run_batch, "r w sloppy durability", Body::json},
     {"POST", "/v1/buckets/{bucket}/transaction", run_transaction, "", Body::json},
     {"GET", feed_path, stream_feed, "from_now follow part parts cursor"},

@@ -39,6 +39,8 @@ void delete_key(Exchange& exchange);
 void change_key(Exchange& exchange);
 void read_range(Exchange& exchange);
 void delete_range(Exchange& exchange);
+void list_indexes(Exchange& exchange);
+void run_query(Exchange& exchange);
 void run_batch(Exchange& exchange);
 void run_transaction(Exchange& exchange);
 void stream_feed(Exchange& exchange);

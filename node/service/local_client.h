@@ -67,6 +67,10 @@ class LocalClient {
   // get(), put() and scan() copy the request, so the caller need not keep it alive. put() also
   // assigns a request id. A change that is not merging::is_repeatable() is executed at most once.
   virtual void get(const wire::Get& get, Then<wire::GetReply> then) = 0;
+  /// Like get(), for a step of a command that the rate limit has admitted. Only its bytes count.
+  virtual void get_after_read(const wire::Get& read, Then<wire::GetReply> then) {
+    get(read, std::move(then));
+  }
   virtual void put(const wire::Put& put, Then<wire::PutReply> then) = 0;
   /// Like put(), for a write that follows its own read. The rate limit has admitted the read, and
   /// therefore does not refuse the write. Otherwise the reads could use up the whole limit.

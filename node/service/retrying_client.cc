@@ -130,6 +130,9 @@ void RetryingClient::apply(Call call, Then<wire::ApplyReply> then) {
 void RetryingClient::get(const wire::Get& get, Then<wire::GetReply> then) {
   start({.only_reads = true}, OwnedRequest(get), std::move(then));
 }
+void RetryingClient::get_after_read(const wire::Get& read, Then<wire::GetReply> then) {
+  start({.only_reads = true, .is_admitted = true}, OwnedRequest(read), std::move(then));
+}
 void RetryingClient::put(const wire::Put& put, Then<wire::PutReply> then) {
   start({}, with_new_id(put), std::move(then));
 }

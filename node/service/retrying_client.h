@@ -41,6 +41,7 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
 
   void apply(Call call, Then<wire::ApplyReply> then) override;
   void get(const wire::Get& get, Then<wire::GetReply> then) override;
+  void get_after_read(const wire::Get& read, Then<wire::GetReply> then) override;
   void put(const wire::Put& put, Then<wire::PutReply> then) override;
   void put_after_read(const wire::Put& write, Then<wire::PutReply> then) override;
   void scan(const wire::Scan& scan, Then<wire::ScanReply> then) override;

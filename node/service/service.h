@@ -189,6 +189,10 @@ class Service {
   /// Returns false if too few owners of the register are likely to answer.
   [[nodiscard]] bool is_in_reach(BucketId bucket, BytesView partition_key) const;
   [[nodiscard]] const QuorumWatch& quorums() const { return quorums_; }
+  /// Counts a command towards its bucket's rate limit. Errors: those of RateLimits::admit().
+  [[nodiscard]] Result<void> admit_at_rate(const Bucket& bucket) {
+    return bucket.has_max_rate() ? rates_.admit(bucket, 1, 0) : Result<void>();
+  }
   /// Counts a request that its client has refused without calling serve().
   void count_failure() { ++counters_.failed; }
   void announce_stop() { quorums_.announce_stop(); }

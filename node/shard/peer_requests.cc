@@ -98,7 +98,7 @@ template <class Message>
 BucketId bucket_named_in(BytesView body) {
   const auto message = wire::decode<Message>(body);
   if (!message) return {};
-  if constexpr (std::is_same_v<Message, wire::ReplicaScan>) {
+  if constexpr (requires { message->bucket; }) {
     return message->bucket;
   } else {
     return bucket_of_key(message->key);
@@ -162,6 +162,8 @@ struct PeerRequests::Table {
         Row{glance, decoded<wire::Glance>, wanted_of<wire::Glance>, quorums},
         Row{replica_scan, decoded<wire::ReplicaScan>, nullptr, quorums, scope_of<wire::ReplicaScan>,
             bucket_named_in<wire::ReplicaScan>},
+        Row{index_scan, decoded<wire::IndexScan>, nullptr, quorums, nullptr,
+            bucket_named_in<wire::IndexScan>},
         Row{register_prepare, decoded<wire::RegisterPrepare>, wanted_of<wire::RegisterPrepare>,
             quorums, scope_of<wire::RegisterPrepare>, bucket_named_in<wire::RegisterPrepare>},
         Row{replica_inspect, decoded<wire::ReplicaInspect>, wanted_of<wire::ReplicaInspect>,
@@ -249,6 +251,9 @@ bool PeerRequests::park(const Row& row, ConnectionId connection, const wire::Fra
   } else if (row.kind == wire::Kind::replica_scan) {
     const auto message = wire::decode<wire::ReplicaScan>(body);
     if (message) wanted = parts_.replicas.copies().wanted_by(*message);
+  } else if (row.kind == wire::Kind::index_scan) {
+    const auto message = wire::decode<wire::IndexScan>(body);
+    if (message) wanted = parts_.indexes.indexes().wanted_by(*message);
   } else if (row.kind == wire::Kind::purge_list) {
     // The message does not say which records are due.
     const auto message = wire::decode<wire::PurgeList>(body);
@@ -407,6 +412,15 @@ Result<PeerRequests::Answer> PeerRequests::serve(const wire::ReplicaScan& messag
   reply.lacks_dead = page->lacks_dead;
   reply.descends = message.descends;
   return Answer{.rests = page->rests, .frame = wire::encode(reply, envelope)};
+}
+
+/// Entries are only candidates, so the answer need not wait until they are durable.
+Result<PeerRequests::Answer> PeerRequests::serve(const wire::IndexScan& message,
+                                                 const Envelope& envelope) {
+  parts_.shares.begin_request(message.bucket);
+  index::KeptIndex::Page page;
+  if (auto done = parts_.indexes.read(message, page); !done) return std::unexpected(done.error());
+  return Answer{.rests = {}, .frame = wire::encode(page.reply, envelope)};
 }
 
 Result<PeerRequests::Answer> PeerRequests::serve(const wire::ReplicaInspect& message,

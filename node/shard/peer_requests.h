@@ -16,6 +16,7 @@
 #include "node/service/tenants/fair_shares.h"
 #include "node/shard/copies/durable_gate.h"
 #include "node/shard/copies/local_replicas.h"
+#include "node/shard/queries/shard_indexes.h"
 #include "node/shard/quorum_reads/own_votes.h"
 #include "node/shard/waiting_requests.h"
 #include "node/transfer/anti_entropy/comparison_answers.h"
@@ -35,6 +36,7 @@ class PeerRequests {
     Store& store;
     LocalReplicas& replicas;
     quorum_reads::OwnVotes& quorum_reads;
+    queries::ShardIndexes& indexes;
     transfer::ComparisonAnswers& comparisons;
     transfer::StreamSource& streams;
     DurableGate& gate;
@@ -87,6 +89,7 @@ class PeerRequests {
   [[nodiscard]] Result<Answer> serve(const wire::ReplicaRead& message, const Envelope& envelope);
   [[nodiscard]] Result<Answer> serve(const wire::Glance& message, const Envelope& envelope);
   [[nodiscard]] Result<Answer> serve(const wire::ReplicaScan& message, const Envelope& envelope);
+  [[nodiscard]] Result<Answer> serve(const wire::IndexScan& message, const Envelope& envelope);
   [[nodiscard]] Result<Answer> serve(const wire::ReplicaInspect& message, const Envelope& envelope);
   [[nodiscard]] Result<Answer> serve(const wire::RegisterPrepare& message,
                                      const Envelope& envelope);

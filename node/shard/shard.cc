@@ -74,10 +74,14 @@ Shard::Shard(const Environment& environment, Options options, Random random,
       quorum_reads_(quorum_reads_parts()),
       upkeep_(upkeep_parts(), options_.node, options_.shard, options_.shards, options_.upkeep,
               random),
+      derived_{
+          .feeds = ShardFeeds(
+              note_requests_parts(),
+              {.self = options_.node, .stamp = options_.run.value, .power_loss = options_.doubt},
+              options_.note_bytes),
+          .indexes = queries::ShardIndexes(indexes_parts()),
+          .queries = queries::Queries(queries_parts())},
       peer_requests_(peer_requests_parts()),
-      feeds_(note_requests_parts(),
-             {.self = options_.node, .stamp = options_.run.value, .power_loss = options_.doubt},
-             options_.note_bytes),
       snapshots_(snapshots_parts()),
       wakeup_(env_.clock, env_.timers,
               [this] {
@@ -91,7 +95,8 @@ Shard::Shard(const Environment& environment, Options options, Random random,
   purges().set_clock_check([this] { return coordinator_.is_clock_steady(now()); });
   copies().set_gain_handler(
       [this](PartitionId partition) { upkeep_.on_gained(partition, *view_->epoch); });
-  feeds_.serve_journal(shard_calls_);
+  derived_.feeds.serve_journal(shard_calls_);
+  scrub().set_begin_handler([this] { derived_.indexes.indexes().begin_scrub(); });
   set_view(std::move(view));
   warn_of_doubt(copies().copies_in_doubt(), options_.shard, env_.log);
   env_.store.set_progress_handler([this] { on_store_progress(); });
@@ -245,6 +250,7 @@ PeerRequests::Parts Shard::peer_requests_parts() {
           .store = env_.store,
           .replicas = replicas_,
           .quorum_reads = quorum_reads_.questions().own_votes(),
+          .indexes = derived_.indexes,
           .comparisons = upkeep_.repair().answers(),
           .streams = upkeep_.streams().source(),
           .gate = gate_,
@@ -264,6 +270,32 @@ NoteRequests::Parts Shard::note_requests_parts() {
           .gate = gate_,
           .parked = parked_,
           .connections = connections_};
+}
+
+queries::ShardIndexes::Parts Shard::indexes_parts() {
+  return {.self = options_.node,
+          .shard = options_.shard,
+          .clock = clock_,
+          .timers = env_.timers,
+          .store = env_.store,
+          .log = env_.log,
+          .held = replicas_.held(),
+          .parked = parked_,
+          .should_yield = [this] { return upkeep_.should_yield(); },
+          .fill_secret = options_.fill_secret};
+}
+
+queries::Queries::Parts Shard::queries_parts() {
+  return {.gatherer = {.self = options_.node,
+                       .shards = options_.shards,
+                       .clock = clock_,
+                       .timers = env_.timers,
+                       .placements = placements_,
+                       .calls = shard_calls_,
+                       .settle = [this] { settle(); }},
+          .service = service_,
+          .connections = connections_,
+          .requests = make_local_client("indexes", 0)};
 }
 
 snapshots::Requests::Parts Shard::snapshots_parts() {
@@ -305,8 +337,10 @@ void Shard::set_view(std::shared_ptr<const RingView> view) {
   port_.set_view(view_);
   quorum_reads_.set_view(view_);
   peer_requests_.set_view(view_);
+  derived_.queries.set_view(view_);
   if (has_new_epoch) {
-    feeds_.set_epoch(view_->epoch);
+    derived_.indexes.set_epoch(view_->epoch);
+    derived_.feeds.set_epoch(view_->epoch);
     snapshots_.set_epoch(view_->epoch);
     replicas_.set_epoch(view_->epoch, options_.node, options_.shard, options_.shards);
   }
@@ -386,8 +420,10 @@ void Shard::on_plain_frame(ConnectionId connection, const wire::FrameHeader& hea
     if (!serve_relay(parts, connection, header, body)) port_.count_undecodable();
   } else if (header.kind == wire::Kind::remove_range) {
     native_.removals.on_frame(connection, header, body, *view_->epoch);
+  } else if (header.kind == wire::Kind::find) {
+    derived_.queries.on_frame(connection, header, body);
   } else if (header.kind == wire::Kind::notes) {
-    feeds_.requests().on_frame(connection, header, body);
+    derived_.feeds.requests().on_frame(connection, header, body);
   } else if (snapshots::Requests::takes(header.kind)) {
     snapshots_.on_frame(connection, header, body);
   } else if (header.kind == wire::Kind::broadcast && connections_.peer(connection) != nullptr) {
@@ -437,7 +473,7 @@ void Shard::on_store_progress() {
   const auto status = env_.store.status();
   if (store_news_.tell(status, options_.shard, env_.log)) {
     upkeep_.purge().set_disk_full(status.state == StoreState::read_only);
-    feeds_.set_disk_full(status.state == StoreState::read_only);
+    derived_.feeds.set_disk_full(status.state == StoreState::read_only);
   }
   if (store_news_.needs_scrub(status)) {
     // A running scrub may have passed the record while it could still be read.
@@ -553,6 +589,7 @@ coordinator::Now Shard::now() const {
 bool Shard::is_idle() const {
   return !connections_.has_clients() && service_.in_progress() == 0 && gate_.waiting() == 0 &&
          parked_.size() == 0 && !service_.shares().has_waiting() && native_.removals.is_idle() &&
+         derived_.queries.is_idle() &&
          std::ranges::all_of(hosted_.servers, &PortServer::is_drained);
 }
 
@@ -560,7 +597,10 @@ void Shard::drain(std::move_only_function<void()> done) {
   connections_.say_goodbye();
   for (const auto& server : hosted_.servers) server->drain();
   for (const auto& each : hosted_.tasks) each->stop();
-  hosted_.drain.start(std::move(done));
+  hosted_.drain.start([this, then = std::move(done)]() mutable {
+    derived_.indexes.indexes().save();
+    then();
+  });
 }
 
 void Shard::inspect(BytesView key, InspectionsDone done) {
@@ -616,6 +656,7 @@ ShardStatus Shard::status() const {
   out.frames_undecodable = port_.undecodable();
   out.compression_saved_bytes = transport_.saved_bytes();
   out.feeds = notes().status();
+  out.indexes = derived_.indexes.indexes().status();
   out.clients_cut_off = connections_.cut_off();
   if (const auto* turns = env_.turns.lengths()) out.turns = *turns;
   out.local = replicas_.copies().counters();

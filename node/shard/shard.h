@@ -40,6 +40,8 @@
 #include "node/shard/drain.h"
 #include "node/shard/inspections.h"
 #include "node/shard/peer_requests.h"
+#include "node/shard/queries/queries.h"
+#include "node/shard/queries/shard_indexes.h"
 #include "node/shard/quorum_reads/quorum_reads.h"
 #include "node/shard/shard_feeds.h"
 #include "node/shard/shard_status.h"
@@ -85,6 +87,8 @@ class Shard final : public TransportHandler {
     MemoryPlan memory = {};
     MemoryGauge memory_gauge = {};
     service::FileRules file_rules = {};
+    /// Makes the keys of hashed indexes. ShardLifecycle sets it.
+    std::function<void(std::span<unsigned char>)> fill_secret = {};
   };
 
   Shard(const Environment& environment, Options options, Random random,
@@ -131,7 +135,9 @@ class Shard final : public TransportHandler {
   [[nodiscard]] Store& store() { return env_.store; }
   [[nodiscard]] HeldCopies& copies() { return replicas_.held(); }
   [[nodiscard]] const HeldCopies& copies() const { return replicas_.held(); }
-  [[nodiscard]] const feed::NoteLogs& notes() const { return feeds_.notes(); }
+  [[nodiscard]] const feed::NoteLogs& notes() const { return derived_.feeds.notes(); }
+  /// Returns the component that runs queries for client protocols.
+  [[nodiscard]] index::Finder& finder() { return derived_.queries; }
   /// Returns this shard's incoming streams, so that their rate limit can be set.
   [[nodiscard]] transfer::Streams& streams() { return upkeep_.streams().streams(); }
 
@@ -195,6 +201,13 @@ class Shard final : public TransportHandler {
     RangeRemovals removals;
   };
 
+  /// The parts that keep and serve what a shard derives from its records.
+  struct Derived {
+    ShardFeeds feeds;
+    queries::ShardIndexes indexes;
+    queries::Queries queries;
+  };
+
   [[nodiscard]] bool is_idle() const;
   /// Handles the frames inside a bundle or a compressed frame.
   void on_wrapped_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
@@ -225,6 +238,8 @@ class Shard final : public TransportHandler {
   [[nodiscard]] Upkeep::Parts upkeep_parts();
   [[nodiscard]] PeerRequests::Parts peer_requests_parts();
   [[nodiscard]] NoteRequests::Parts note_requests_parts();
+  [[nodiscard]] queries::ShardIndexes::Parts indexes_parts();
+  [[nodiscard]] queries::Queries::Parts queries_parts();
   [[nodiscard]] snapshots::Requests::Parts snapshots_parts();
   [[nodiscard]] coordinator::Options coordinator_options();
 
@@ -249,8 +264,8 @@ class Shard final : public TransportHandler {
   coordinator::Coordinator coordinator_;
   quorum_reads::QuorumReads quorum_reads_;
   Upkeep upkeep_;
+  Derived derived_;
   PeerRequests peer_requests_;
-  ShardFeeds feeds_;
   snapshots::Requests snapshots_;
   Alarm wakeup_;
   StoreNews store_news_;

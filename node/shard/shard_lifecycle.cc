@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "node/common/identity.h"
+#include "node/shard/queries/plain_entries.h"
 #include "node/shard/shutdown_marker.h"
 
 namespace coterie {
@@ -24,6 +25,13 @@ Result<void> ShardLifecycle::open_store() {
   const auto marker = read_file(parts_.files, options_.run_note);
   if (!marker) return std::unexpected(marker.error());
   options_.shard.upkeep.has_run_before = marker->has_value() || position->value > 0;
+  const auto keys = parts_.table.get(Space::meta, DataKeys::meta_key);
+  if (!options_.store.encryption.keys.empty() && keys && !*keys &&
+      options_.shard.upkeep.has_run_before) {
+    auto cleared = queries::clear_plain_entries(parts_.table, options_.indexed_buckets);
+    if (!cleared && cleared.error().code != ErrorCode::corrupt) return cleared;
+  }
+  options_.shard.fill_secret = options_.store.encryption.fill;
   const auto doubt = begin_run(
       parts_.files, options_.run_note,
       {.boot = options_.boot, .has_data = position->value > 0, .fresh_doubt = random_.next() | 1});

@@ -46,7 +46,8 @@ class ShardLifecycle {
     /// The options for the Shard object. open() fills in `shard.doubt`, which says whether a power
     /// loss may have destroyed writes.
     Shard::Options shard;
-    std::uint32_t feed_disk_percent = 0;  ///< ShardThread computes `note_bytes` from it
+    std::vector<Bucket> indexed_buckets = {};  ///< of the epoch with which the store opens
+    std::uint32_t feed_disk_percent = 0;       ///< ShardThread computes `note_bytes` from it
     std::uint32_t partitions = 0;
     /// True if the shard's earlier data is gone, so that all its partitions count as damaged. See
     /// LogStoreOptions.

@@ -11,6 +11,7 @@
 #include "base/instant.h"
 #include "node/common/ring_view.h"
 #include "node/coordinator/common/parts.h"
+#include "node/index/status.h"
 #include "node/service/activity/report.h"
 #include "node/service/standing.h"
 #include "node/service/tenants/held_back.h"
@@ -74,6 +75,7 @@ struct ShardStatus {
   transfer::ScrubStatus scrub;
   transfer::StreamsStatus streams;
   std::vector<feed::NoteLogs::Status> feeds;
+  std::vector<index::Status> indexes;
   coordinator::Counters coordinator;
   activity::Report requests;
   std::vector<coordinator::OwnerTimes::Owner> owner_times;

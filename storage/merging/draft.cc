@@ -37,9 +37,9 @@ void Draft::take(const Sibling& sibling) {
   size.bytes += sibling.value.size();
 }
 
-/// Drops the cancelled shares. A delete drops the shares that it sees, but it can also cancel the
-/// share of a concurrent fold. If one of the author's own chains has no share left, this method
-/// also drops the cancels of that chain.
+/// Drops the parts of counters that no longer affect any count:
+/// - A share that a cancel covers. Such a share remains if a delete was concurrent with a fold.
+/// - The cancels of one of the author's own chains, if that chain has no share left.
 void Draft::drop_spent_tallies() {
   const auto is_cancel = [](const Entry& entry) {
     return entry.element.kind == ElementKind::cancel;

@@ -4,9 +4,10 @@
 import {createInterface} from "node:readline";
 import {chromium} from "playwright-core";
 import * as fileSteps from "./file_steps.js";
+import * as recordSteps from "./record_steps.js";
 import * as pageSteps from "./steps.js";
 
-const steps = {...pageSteps, ...fileSteps};
+const steps = {...pageSteps, ...fileSteps, ...recordSteps};
 const browser = await chromium.launch({
   executablePath: process.argv[2],
   args: ["--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",

@@ -35,7 +35,7 @@ class InChromium(unittest.TestCase):
             stdout=subprocess.PIPE))
 
     def user(self, *step):
-        """Runs a function of steps.js or file_steps.js, and returns its result."""
+        """Runs a function of steps.js or another file of steps, and returns its result."""
         print(json.dumps(step), file=self.browser.stdin, flush=True)
         failures, result = json.loads(self.browser.stdout.readline())
         if failures:

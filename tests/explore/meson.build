@@ -162,6 +162,25 @@ explore_feed = executable('explore_feed', 'feed_test.cc',
   link_with: explore_feed_lib, dependencies: [unit_main, client])
 test('unit explore feed', explore_feed, timeout: 900)
 
+# The entries, builds and queries of indexes.
+explore_indexes = executable('explore_indexes', 'indexes/world.cc', 'indexes_test.cc',
+  implicit_include_directories: false, override_options: unit_options,
+  dependencies: [unit_main, indexes, storage_fakes])
+test('unit explore indexes', explore_indexes, timeout: 900)
+foreach bug, cases : {
+  'index longest page': 'pages of one*',
+  'index every term': 'pages of one*',
+  'index only winners': 'a text that lost*',
+  'index pairs of fields': 'a map is found*',
+  'index unbuilt copy': 'builds beside*',
+  'index late writer': 'builds beside*',
+  'index ignores loss': 'builds beside*',
+  'index id reused': 'a new index*',
+  'index unfenced': 'a change of owners*',
+}
+  plants += [['unit explore indexes', bug, explore_indexes, ['--abort-after=1', '--test-case=' + cases]]]
+endforeach
+
 # The counters, sets and maps of merging buckets.
 explore_merging_lib = static_library('coterie_explore_merging',
   'merging/shown.cc', 'merging/truth.cc', 'merging/world.cc',

@@ -51,7 +51,8 @@ class FuzzedDoor {
     ++handled_;
     auto headers = request.headers;
     check(rules_.check(headers["host"], headers["origin"]).has_value(), "the host rules hold");
-    check(request.body.size() <= (request.is_post ? limits::admin_request_bytes : 0),
+    const auto most = request.path == data_path ? data_request_bytes : limits::admin_request_bytes;
+    check(request.body.size() <= (request.is_post ? most : 0),
           "only POST has a body, and its size is limited");
     check(!request.is_encrypted && request.certificate_user.empty() && request.user.empty(),
           "the server takes no user from a plain request");

@@ -28,6 +28,7 @@ fuzz_targets = [
   ['gossip_packet', [gossip]],
   ['hint', [transfer]],
   ['http', [admin, http_counted]],
+  ['index', [indexes, storage_fakes]],
   ['key', [storage]],
   ['log_batch', [storage]],
   ['log_in', [admin, redis]],

@@ -4,10 +4,12 @@
 #include <cstdint>
 
 #include "base/check.h"
+#include "base/index_limits.h"
 #include "base/text/text.h"
 #include "base/wire/merging.h"
 #include "node/rest/formats/answers.h"
 #include "node/rest/formats/json.h"
+#include "node/rest/formats/queries.h"
 #include "node/rest/formats/requests.h"
 #include "node/rest/formats/texts.h"
 #include "node/rest/formats/url.h"
@@ -24,21 +26,27 @@ void check_outcome(const Result<T>& result) {
         "an error is JSON, whatever it quotes");
 }
 
+void check_query(const Result<QueryValues>& values) {
+  check_outcome(values);
+  check(!values || values->equal.size() <= limits::index_fields, "a query has few values");
+}
+
 void read_as_url(BytesView input) {
   const auto [raw_path, raw_query] = cut_at(input, '?');
   const auto path = parse_path(raw_path);
   check_outcome(path);
   const auto query = http::parse_query(raw_query);
   if (!path || !query) return;
-  const auto parameters =
-      parse_parameters(*query,
-                       "r w sloppy durability key sort_key from to cursor ttl_ms partition limit "
-                       "part parts key_encoding format from_now follow prefix descending only",
-                       path->name);
+  const auto parameters = parse_parameters(
+      *query,
+      "r w sloppy durability key sort_key from to cursor ttl_ms partition limit "
+      "part parts key_encoding format from_now follow prefix descending only value",
+      path->name);
   check_outcome(parameters);
   if (!parameters) return;
   check_outcome(decode_range_place(parameters->cursor));
   check_outcome(sort_keys_of(*parameters));
+  check_query(values_in_url(*query, *parameters));
   const auto doomed = range_to_delete({.query = *query}, *parameters);
   check_outcome(doomed);
   check(!doomed ||
@@ -61,6 +69,7 @@ void read_as_body(BytesView input) {
   check_outcome(transaction);
   check(!transaction || !transaction->steps.empty(), "a transaction has steps");
   check_outcome(parse_cursor_body(input, true));
+  check_query(values_in_body(input));
 }
 
 void write_and_read(BytesView input) {

@@ -104,8 +104,8 @@ class Completions(unittest.TestCase):
     def test_bash_and_fish_offer_commands_values_and_files(self):
         config = os.path.join(SOURCE, "configs/one.")
         wanted = {"coterie ": "get put delete add add-members remove-members set-fields "
-                              "remove-fields expire persist watch lock elect import export compare "
-                              "changes analyze",
+                              "remove-fields expire persist find watch lock elect import export "
+                              "compare changes analyze",
                   "coterie-bench p": "probe plot",
                   "coterie import --progress n": "none",
                   "coterie get --seed g": "",

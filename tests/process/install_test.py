@@ -15,14 +15,14 @@ BUILD = os.environ["COTERIE_BUILD"]
 SOURCE = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 COMMANDS = {
     "coterie": ["get", "put", "delete", "add", "add-members", "remove-members", "set-fields",
-                "remove-fields", "expire", "persist", "watch", "lock", "elect", "import", "export",
-                "compare", "changes", "analyze"],
+                "remove-fields", "expire", "persist", "find", "watch", "lock", "elect", "import",
+                "export", "compare", "changes", "analyze"],
     "cluster-admin": ["status", "doctor", "bundle", "members", "ring", "explain", "handoff",
                       "repair", "verify", "scrub", "compact",
                       "join", "leave", "replace", "weight", "zone", "site",
                       "replicas", "remove", "balance", "plan", "commit", "unstage", "clear",
                       "abort", "pause", "resume", "autopilot",
-                      "drain", "bucket", "backup", "restore", "verify-backup",
+                      "drain", "bucket", "index", "backup", "restore", "verify-backup",
                       "force-lineage", "transfers", "config", "certificates", "keys", "user",
                       "local"],
     "coterie-bench": ["probe", "compare", "sweep", "plot"],

@@ -44,6 +44,7 @@ foreach name, options : {
   'gossip_keys': {'needs': load},
   'growth': {'needs': load},
   'handoff': {'needs': load},
+  'indexes': {},
   'install': {'needs': [coterie_bench, libcoterie]},
   'instructions': {'needs': coterie_bench, 'sanitize': false, 'suites': 'alone', 'timeout': 1200},
   'kafka': {},

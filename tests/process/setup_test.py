@@ -125,6 +125,7 @@ class OtherSystems(unittest.TestCase):
     def test_the_demo_needs_no_data_packages(self):
         with mock.patch.object(demo, "WORDNET_FOLDER", self.bin):
             self.assertGreater(demo.prepare(self.bin)["wordnet"][1], demo.KILL_AT)
+            self.assertIn(demo.CURRENCY, [row[2] for row in demo.unicode_rows()])
 
 
 class Warnings(unittest.TestCase):

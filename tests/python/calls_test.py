@@ -5,6 +5,7 @@ import concurrent.futures
 import contextlib
 import datetime
 import gc
+import json
 import os
 import pickle
 import queue
@@ -19,12 +20,15 @@ from cluster import COTERIE, PATIENCE, run, wait_until
 from coterie import Operation, Request, Step
 
 CLUSTER = LocalNodes("--nodes 4", ["locks --kind linearizable", "merging --resolver merge",
-                                   "blocking --feed 1h", "asyncio --feed 1h"])
+                                   "blocking --feed 1h", "asyncio --feed 1h",
+                                   "indexed"])
 ODD_KEYS = [b"\xff\x00", ".", "..", "a/../b", "a b?c#d&e=%2F+", "line\r\nbreak", "\u2028ü"]
 
 
 def setUpModule():
     unittest.enterModuleContext(CLUSTER)
+    CLUSTER.admin("index create merging by_member --members")
+    CLUSTER.admin("index create indexed by_owner --field owner --field n --wait")
 
 
 def union(values):
@@ -213,6 +217,36 @@ class Blocking(unittest.TestCase):
         self.assertCountEqual(whole, [(record.key, record.sort_key)
                                       for partition in range(self.client.partitions())
                                       for record in self.plain.scan(partition=partition)])
+
+    def test_queries_find_typed_values(self):
+        bucket, big = self.client.bucket("indexed", sloppy=False), 2**63
+        values = [True, 1, 1.5, big, big + 1, "1", "grün"]
+        bucket.batch(Request.put(self.key, json.dumps({"owner": self.key, "n": value}),
+                                 sort_key=str(at)) for at, value in enumerate(values))
+
+        def found(*equal, **options):
+            return [int(sort_key) for _, sort_key
+                    in bucket.find_keys("by_owner", self.key, *equal, **options)]
+
+        self.assertEqual([found(value) for value in values], [[at] for at in range(7)])
+        self.assertEqual((found(1.0), found(start=1.5, end=big + 1), found(prefix="gr")),
+                         ([1], [2, 3], [6]))
+        self.assertEqual((found(descending=True, limit=2), found(key="other")), ([6, 5], []))
+        self.assertEqual(bucket.find_count("by_owner", self.key, key=self.key), 7)
+        self.assertRaisesRegex(coterie.InvalidArgument, "by_owner", bucket.find_count, "absent")
+
+    def test_queries_return_whole_records(self):
+        bucket, owner = self.client.bucket("indexed"), self.key
+        for n in (1, 2):
+            bucket.put(self.key, json.dumps({"owner": owner, "n": n}), context="none")
+        record, = bucket.find("by_owner", owner)
+        self.assertEqual(len(record.siblings), 2)
+        bucket.delete(self.key, context=record.context)
+        self.assertEqual(bucket.find_count("by_owner", owner), 0)
+        member = b"\xff" + self.key.encode()
+        self.merging.add_members(self.key, member, "other")
+        self.assertEqual([record.members for record in self.merging.find("by_member", member)],
+                         [{member, b"other"}])
 
     def test_ranges_descend_count_and_are_deleted(self):
         keys = [b"a", b"b1", b"b2", b"b\xff", b"c", b"\xff"]

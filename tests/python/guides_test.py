@@ -1,4 +1,4 @@
-"""Types the commands and runs the programs of two guides. They use the usual ports, so the test has
+"""Types the commands and runs the programs of the guides. They use the usual ports, so the test has
 a network namespace of its own."""
 
 import os
@@ -16,6 +16,11 @@ from cluster import BUILD, run
 
 def blocks(page, language):
     return re.findall(rf"^```{language}\n(.*?)^```", page, re.S | re.M)
+
+
+def commands_in(block):
+    """Returns each command of a console block, with the output that follows it."""
+    return re.findall(r"^\$ (.*)\n((?:[^$].*\n)*)", block, re.M)
 
 
 class Guides(unittest.TestCase):
@@ -45,12 +50,23 @@ class Guides(unittest.TestCase):
         for _ in range(2):
             self.assertEqual([self.shell(story)], blocks(page, "text"))
         siblings, = blocks(page, "console")
-        for command, shown in re.findall(r"^\$ (.*)\n((?:[^$].*\n)*)", siblings, re.M):
+        for command, shown in commands_in(siblings):
             self.assertCountEqual(self.shell(command).splitlines(), shown.splitlines(), command)
         self.shell(end)
 
     def test_the_examples_print_what_their_comments_say(self):
-        page = (SOURCE / "docs/guides/python.md").read_text()
+        self.run_examples((SOURCE / "docs/guides/python.md").read_text())
+
+    def test_the_shop_finds_what_its_guide_shows(self):
+        page = (SOURCE / "docs/guides/indexes.md").read_text()
+        self.run_examples(page)
+        later, = blocks(page, "console")
+        for command, shown in commands_in(later):
+            out = self.shell(command)
+            if shown:  # the guide leaves out what cluster-admin prints
+                self.assertEqual(out, shown, command)
+
+    def run_examples(self, page):
         self.shell("\n".join(blocks(page, "sh")))
         program = "\n".join(blocks(page, "python"))
         (self.folder / "examples.py").write_text(program)

@@ -41,7 +41,8 @@ class LocalNodes:
         code, out, errors = run([ADMIN, *words, "--json"])
         if code != 0:
             raise AssertionError(f"cluster-admin {words} ended with {code}: {out}{errors}")
-        return json.loads(out)
+        # A command that waits may print several documents.
+        return json.JSONDecoder().raw_decode(out.lstrip())[0]
 
     def local(self, words):
         self.nodes = self.command("local", *words.split(), *self.options,

@@ -1,4 +1,4 @@
 # Tests of the Python package.
-foreach name : ['calls', 'connections', 'faults', 'guides', 'install', 'limits', 'scripted']
+foreach name : ['calls', 'connections', 'faults', 'guides', 'install', 'limits', 'queries', 'scripted']
   process_tests += [['python ' + name, files(name + '_test.py'), {'sanitize': false}]]
 endforeach

@@ -37,6 +37,10 @@ class Api(WithCluster):
         cls.cluster.create("carts", "--resolver", "merge", "--feed", "1h")
         cls.cluster.create("fed", "--feed", "1h")
         cls.cluster.create("log", "--kind", "linearizable", "--feed", "1h")
+        cls.cluster.create("orders")
+        cls.cluster.admin("index", "create", "orders", "by_customer", "--field", "customer",
+                          "--field", "total")
+        cls.cluster.wait_for("/v1/buckets/orders/indexes/by_customer")
 
     def test_the_commands_of_the_guide(self):
         guide = (contract.ROOT / "docs/guides/http.md").read_text()
@@ -385,6 +389,79 @@ class Api(WithCluster):
                 [self.http.count(bucket, limit=1, **query) for query in (
                     {}, {"key": "wide"}, {"key": "wide", "prefix": "01", "descending": "true"},
                     {"key": "absent"})], [len(names), len(wide), 100, 0], bucket)
+
+    def put_orders(self, *totals):
+        """The customer is the name of the test, and the sort keys count from 0."""
+        for at, total in enumerate(totals):
+            value = json.dumps({"customer": self.key, "total": total})
+            self.gives(204, self.http.put("orders", self.key, value, sort_key=at))
+
+    def pages_of_query(self, body=None, **query):
+        while True:
+            page = self.gives(200, self.http.find("orders", "by_customer", body, **query)).json
+            yield page
+            if page["cursor"] is None:
+                return
+            query["cursor"] = page["cursor"]
+
+    def found(self, body=None, **query):
+        return [int(record["sort_key"]) for page in self.pages_of_query(body, **query)
+                for record in page["records"]]
+
+    def test_a_query_takes_words_or_typed_values(self):
+        big = 2**53
+        self.put_orders(True, 7, 7.5, big, big + 1, "", "7", "a&b")
+        for expected, query in (([1, 6], {"value": [self.key, 7]}), ([], {"value": [7, self.key]}),
+                                ([5], {"value": [self.key, ""]}), ([7], {"prefix": "a&"}),
+                                ([5, 6, 7], {"prefix": ""}), ([2], {"from": 7.1, "to": 8})):
+            self.assertEqual(self.found(**{"value": self.key} | query), expected, query)
+        for expected, value in (([0], True), ([], 1), ([1], 7.0), ([4], big + 1), ([6], "7"),
+                                ([7], encoded(b"a&b"))):
+            self.assertEqual(self.found({"equal": [self.key, value]}), expected, value)
+        self.assertEqual(self.found({"equal": [self.key], "from": 7.5, "to": big + 1}), [2, 3])
+        self.assertEqual(self.found({"equal": [self.key], "prefix": "a"}), [7])
+
+    def test_a_query_has_the_pages_of_a_range(self):
+        # Texts with a long common start make the longest cursors.
+        self.put_orders(*("x" * 1900 + str(at) for at in range(5)))
+        key = encoded(self.key.encode())["base64"]
+        for body, query in ((None, {"value": self.key}), ({"equal": [self.key]}, {})):
+            pages = list(self.pages_of_query(body, limit=2, r="all", **query))
+            self.assertEqual(max(len(page["records"]) for page in pages), 2)
+            self.assertEqual([values_of(record) for page in pages for record in page["records"]],
+                             [values_of(record) for page in self.http.pages("orders", key=self.key)
+                              for record in page])
+            self.assertEqual(self.found(body, descending="true", limit=2, only="keys", **query),
+                             [4, 3, 2, 1, 0])
+            self.assertEqual(self.found(body, key="other", **query), [])
+            counts = self.pages_of_query(body, only="count", key=key, key_encoding="base64",
+                                         **{name: key for name in query})
+            self.assertEqual(sum(page["count"] for page in counts), 5)
+
+    def test_a_query_returns_siblings_with_their_context(self):
+        self.put_orders(1)
+        self.http.put("orders", self.key, "no JSON", context="none", sort_key=0)
+        record, = [record for page in self.pages_of_query(value=self.key)
+                   for record in page["records"]]
+        self.assertEqual(len(record["values"]), 2)
+        self.gives(204, self.http.delete("orders", self.key, context=record["context"], sort_key=0))
+        self.assertEqual(self.found(value=self.key), [])
+
+    def test_a_wrong_query_is_named(self):
+        self.assertEqual(self.http.send("GET", "/v1/buckets/orders/indexes").json["indexes"], [
+            {"name": "by_customer", "fields": ["customer", "total"], "terms": "plain"}])
+        self.gives("invalid_argument", self.http.find("orders", "absent"), "by_customer")
+        for words, body, query in (("3 equal values", None, {"value": [1, 2, 3]}),
+                                   ("5 values", None, {"value": [1] * 5}),
+                                   ("cursor", None, {"cursor": "AAAA"}),
+                                   ("cursor", {}, {"cursor": "?"}), ("from", {}, {"from": 1}),
+                                   ("twice", None, {"to": [1, 2]}), ("null", {"to": None}, {}),
+                                   ("equal[0]", {"equal": [[]]}, {}), ("stop", {"stop": 1}, {}),
+                                   ("prefix", {"prefix": 1}, {}),
+                                   ("different types", {"from": 1, "to": "a"}, {})):
+            answer = self.client().find("orders", "by_customer", body, **query)
+            self.gives("invalid_argument", answer, words)
+        self.gives("too_large", self.http.find("orders", "by_customer", key="k" * 2000))
 
     def test_a_range_is_deleted(self):
         def delete(bucket, **query):

@@ -85,7 +85,7 @@ class Client:
             headers["Authorization"] = "Basic " + encoded(":".join(self.user).encode())["base64"]
         if isinstance(body, dict):
             body = json.dumps(body)
-        url = path + ("?" + urllib.parse.urlencode(query) if query else "")
+        url = path + ("?" + urllib.parse.urlencode(query, doseq=True) if query else "")
         # The node may refuse a request and close the connection before it has read the body.
         with contextlib.suppress(BrokenPipeError):
             self.connection.request(method, url, body, headers)
@@ -134,6 +134,11 @@ class Client:
 
     def delete_range(self, bucket, **options):
         return self.send("DELETE", f"/v1/buckets/{bucket}/keys", **options)
+
+    def find(self, bucket, index, body=None, **query):
+        """With a body, this sends a POST. A list stands for a repeated parameter."""
+        path = f"/v1/buckets/{bucket}/indexes/{index}"
+        return self.send("GET" if body is None else "POST", path, body, **query)
 
     def feed(self, bucket, **query):
         return self.send("GET", f"/v1/buckets/{bucket}/feed", **query)

@@ -12,11 +12,11 @@ SHARD = (*NODE, "node/coordinator/*", "node/peers")
 CONTROL = (*NODE, "gossip/*", "node/config", "node/control/*")
 ADMIN = (*MACHINE, *SHARD, "gossip", "node/accounts", "node/admin/*", "node/config",
          "node/control/*", "node/process", "node/service/activity", "node/shard",
-         "node/shard/sizes", "node/service/tenants", "node/transfer/*")
+         "node/shard/sizes", "node/service/tenants", "node/transfer/*", "node/index")
 REDIS = (*SHARD, "node/accounts", "node/config", "node/redis/*", "node/service", "node/shard")
 S3 = (*NODE, "node/accounts", "node/config", "node/http", "node/s3/*", "node/service")
 REST = (*NODE, "node/accounts", "node/config", "node/http", "node/peers", "node/rest/*",
-        "node/service")
+        "node/service", "node/index")
 TRANSFER = (*SEAMS, "ring/*", *STORE, "node/replica", "node/transfer")
 SDK = (*MACHINE, "ring/*", "redis_formats/*", "client", "client/core")
 ADMIN_TOOL = (*SDK, "client/cli", "client/admin_tool", "client/admin_tool/views")
@@ -33,7 +33,8 @@ ARROWS = {
     "base/env/tls": (*SEAMS, "base/env/posix"),
     "base/env/uv": (*SEAMS, "base/env/posix", "base/env/tls"),
 
-    "ring": (*BASE, "ring/flush", "ring/transition"),
+    "ring": (*BASE, "ring/flush", "ring/indexes", "ring/transition"),
+    "ring/indexes": (*BASE, "ring"),
     "ring/autopilot": (*BASE, "ring", "ring/plan", "ring/transition"),
     "ring/flush": (*BASE, "ring", "ring/transition"),
     "ring/paxos": (*BASE, "ring"),
@@ -69,6 +70,7 @@ ARROWS = {
     "node/admin/api": (*ADMIN, "storage/merging"),
     "node/admin/health": ADMIN,
     "node/admin/http": (*MACHINE, "node/accounts", "node/admin/api", "node/config"),
+    "node/admin/indexes": ADMIN,
     "node/admin/metrics": ADMIN,
     "node/common": (*MACHINE, "base/packing", "ring/*", "redis_formats", "gossip",
                     "storage/values"),
@@ -92,6 +94,7 @@ ARROWS = {
     "node/first_start": (*NODE, "node/accounts", "node/config", "node/process", "node/s3",
                          "node/s3/index", "node/shard"),
     "node/http": (*SEAMS, "node/common"),
+    "node/index": (*NODE, "storage/merging"),
     "node/native": (*SHARD, "node/accounts", "node/registers", "node/service"),
     "node/peers": (*NODE, "base/packing", "node/coordinator/*", "node/transfer"),
     "node/process": (*MACHINE, *CONTROL, "storage/engine", "storage/lmdb", "storage/runs",
@@ -131,17 +134,20 @@ ARROWS = {
     "node/service/activity": (*MACHINE, "ring/*", *STORE, "node/common",
                               "node/coordinator/common"),
     "node/shard": (*SHARD, "storage/engine", "storage/table", "node/feed", "node/native",
+                   "node/index",
                    "node/replica", "node/service/*", "node/shard/*", "node/transfer/*"),
     "node/shard/copies": (*NODE, "storage/engine", "node/coordinator/common", "node/replica",
                           "node/coordinator/reads", "node/feed", "node/transfer/hinted_handoff",
-                          "node/transfer/purge"),
+                          "node/transfer/purge", "node/index"),
+    "node/shard/queries": (*SHARD, "storage/table", "node/index", "node/replica", "node/service",
+                           "node/shard/copies"),
     "node/shard/quorum_reads": (*SHARD, "node/registers", "node/replica", "node/service",
                                 "node/shard/copies"),
     "node/shard/sizes": (*SHARD, "storage/merging", "node/shard/copies"),
     "node/shard/snapshots": (*SHARD, "node/registers", "node/replica", "node/service",
                              "node/shard/copies"),
     "node/shard/upkeep": (*SHARD, "node/replica", "node/service", "node/shard/copies",
-                          "node/shard/sizes", "node/transfer/*"),
+                          "node/feed", "node/shard/sizes", "node/transfer/*"),
     "node/transfer": SEAMS,
     "node/transfer/anti_entropy": (*TRANSFER, "node/common", "node/transfer/hinted_handoff"),
     "node/transfer/hinted_handoff": (*TRANSFER, "node/common"),
@@ -228,7 +234,9 @@ PURE_FILES = ("node/eviction/division", "node/eviction/function", "node/eviction
               "node/service/tenants/share_ledger",
               "node/transfer/purge/purge_round", "node/shard/snapshots/quorum",
               "node/shard/snapshots/register_read", "node/shard/sizes/survey_sheet",
-              "node/http/message", "node/http/text")
+              "node/http/message", "node/http/text", "node/index/conditions",
+              "node/index/coverage", "node/index/entry_format", "node/index/query",
+              "node/index/term_reader", "node/index/terms")
 
 # A word that no new name may contain, with its forms -> the field's word for it.
 RETIRED_WORDS = {

@@ -88,6 +88,19 @@ std::string id_if_current(const std::string& document, EpochNumbers epoch) {
 
 }  // namespace
 
+int confirm_by_name(const Options& options, const Confirmation& asked) {
+  const std::string words = asked.warning + "To " + asked.verb + " the " + asked.thing;
+  if (isatty(STDIN_FILENO) == 0 || isatty(STDERR_FILENO) == 0) {
+    return complain(options, exit_usage, words + ", add --yes");
+  }
+  std::fprintf(stderr, "Warning: %s, type its name: ", words.c_str());
+  std::string typed;
+  std::getline(std::cin, typed);
+  if (typed == asked.name) return exit_well;
+  return complain(options, exit_degraded,
+                  "this is not the name of the " + asked.thing + "; nothing was changed");
+}
+
 void wait_for_others(const Options& options) {
   const auto until = std::chrono::steady_clock::now() + others_patience;
   while (true) {
@@ -282,15 +295,8 @@ std::string catalog_warning(const Options& options, const std::string& name) {
 int confirm_deletion(const Options& options, const std::string& name, const std::string& more) {
   const std::string warning = "this erases all data of bucket " + name +
                               " on all nodes. Only a backup can bring it back.\n" + more;
-  if (isatty(STDIN_FILENO) == 0 || isatty(STDERR_FILENO) == 0) {
-    return complain(options, exit_usage, warning + "To delete the bucket, add --yes");
-  }
-  std::fprintf(stderr, "Warning: %sTo delete the bucket, type its name: ", warning.c_str());
-  std::string typed;
-  std::getline(std::cin, typed);
-  if (typed == name) return exit_well;
-  return complain(options, exit_degraded,
-                  "this is not the name of the bucket; nothing was changed");
+  return confirm_by_name(options,
+                         {.warning = warning, .verb = "delete", .thing = "bucket", .name = name});
 }
 
 int delete_bucket(const Options& options, const BucketOptions& own) {

@@ -24,6 +24,16 @@ using AskNodes = std::function<std::vector<Result<Fetched>>(const std::vector<Ad
 [[nodiscard]] Result<std::string> nodes_behind(const std::string& document,
                                                const AskNodes& ask_nodes);
 
+struct Confirmation {
+  std::string warning;  ///< ends with a newline
+  std::string verb;     ///< such as "delete"
+  std::string thing;    ///< such as "bucket"
+  std::string name;
+};
+/// Prints the warning, and lets the user type the name. Without a terminal, it asks for --yes.
+/// Returns exit_well if the user has confirmed.
+[[nodiscard]] int confirm_by_name(const Options& options, const Confirmation& asked);
+
 /// Waits until all live nodes have the new epoch. Otherwise the user's next request may reach a
 /// node that does not know the bucket yet.
 void wait_for_others(const Options& options);

@@ -11,6 +11,7 @@
 #include "client/admin_tool/commands/backup_parts.h"
 #include "client/admin_tool/commands/bucket_command.h"
 #include "client/admin_tool/commands/changes.h"
+#include "client/admin_tool/commands/index_command.h"
 #include "client/admin_tool/commands/restore_accounts.h"
 #include "client/admin_tool/commands/restore_checks.h"
 #include "client/admin_tool/views/rate_views.h"
@@ -131,6 +132,38 @@ int verify_before_restore(const Options& options, const backup::Chain& chain) {
 std::string rights_of_copy(const std::string& old_name, const std::string& new_name) {
   return "the roles for the bucket " + old_name + " do not apply to its copy. The roles for " +
          new_name + " and the roles for all buckets apply";
+}
+
+/// Prints a warning for each index that one of these buckets has in the document `before`, and no
+/// longer has. An index is lost if it does not fit the restored bucket, or if the backup has
+/// another one with its name.
+void warn_of_lost_indexes(const Options& options, const std::string& before,
+                          const std::vector<std::string>& names) {
+  const auto asked = ask_quietly(options, buckets_path);
+  if (!asked) return;
+  const Json now = Json::parse(asked->body, nullptr, false);
+  const Json former = Json::parse(before, nullptr, false);
+  if (!now.contains("buckets") || !former.contains("buckets")) return;
+  const auto indexes_in = [](const Json& document, const std::string& name) -> Json {
+    for (const auto& bucket : document.at("buckets")) {
+      if (bucket.at("name") == name) return bucket.value("indexes", Json::array());
+    }
+    return Json::array();
+  };
+  for (const std::string& name : names) {
+    const Json kept = indexes_in(now, name);
+    for (const Json& each : indexes_in(former, name)) {
+      const auto is_same = [&each](const Json& other) {
+        // Only a hashed index answers fewer queries than the other forms.
+        return other.at("name") == each.at("name") && other.at("fields") == each.at("fields") &&
+               (other.at("terms") != "hashed" || each.at("terms") == "hashed");
+      };
+      if (std::any_of(kept.begin(), kept.end(), is_same)) continue;
+      complain(options, exit_well,
+               "warning: the bucket " + name +
+                   " has lost this index, which does not fit the restored bucket: " + each.dump());
+    }
+  }
 }
 
 /// Checks the option --as.
@@ -384,6 +417,9 @@ class RestoreSteps {
     const auto asked = ask(options_, buckets_path);
     if (!asked) return asked.error();
     const Json ring = Json::parse(asked->body);
+    const auto knows = [&ring](const char* setting) {
+      return ring.at("buckets").empty() || ring.at("buckets")[0].contains(setting);
+    };
     for (std::size_t i = 0; i < buckets_.size(); ++i) {
       Json order = staging_order(i, ring.at("cluster").at("replicas"));
       // Older nodes refuse these settings, and older backups lack them. Nodes then find the layout
@@ -391,9 +427,10 @@ class RestoreSteps {
       for (const char* setting :
            {"redis_database", "redis_layout", "compression", "feed_s", "max_bytes", "evict",
             "max_requests_per_second", "max_bytes_per_second"}) {
-        const bool is_known = ring.at("buckets").empty() || ring.at("buckets")[0].contains(setting);
-        if (is_known) order[setting] = buckets_[i].value(setting, Json());
+        if (knows(setting)) order[setting] = buckets_[i].value(setting, Json());
       }
+      const Json indexes = buckets_[i].value("indexes", Json::array());
+      if (!indexes.empty() && knows("indexes")) order["indexes"] = indexes.dump();
       if (const int code = give_order(order); code != exit_well) return code;
     }
     wait_for_others(options_);
@@ -442,6 +479,13 @@ class RestoreSteps {
         if (const StatedRate rate = max_rate_of(buckets_[i]); max_rate_of(bucket) != rate) {
           warn("rate limits", " --max-rate " + rate_text(rate));
         }
+        const Json indexes = buckets_[i].value("indexes", Json::array());
+        if (bucket.value("indexes", Json::array()).size() < indexes.size()) {
+          complain(options_, exit_well,
+                   "not all members know indexes. After their upgrade, run `cluster-admin index "
+                   "create` for these indexes of the bucket " +
+                       names_[i] + ": " + indexes.dump());
+        }
       }
     }
     return exit_well;
@@ -488,11 +532,14 @@ class RestoreSteps {
     std::string names;
     for (const std::string& name : names_) names += " " + name;
     if (!own_.skips_buckets) {
+      const auto before = ask_quietly(options_, buckets_path);
       const int code = give_order({{"action", "finish_restore"},
                                    {"prefix", std::string(staging_prefix) + run_},
                                    {"names", names}});
       if (code != exit_well) return code;
       wait_for_others(options_);
+      if (before) warn_of_lost_indexes(options_, before->body, names_);
+      warn_of_blocked_indexes(options_, names_);
     }
     const std::vector<std::string>& users = accounts_.added_users();
     const Json document = {{"format", 1},

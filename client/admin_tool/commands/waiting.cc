@@ -14,23 +14,15 @@ constexpr auto look_again = std::chrono::milliseconds(300);
 /// answer.
 constexpr int silences_most = 20;
 
-/// A progress line on the terminal, which each update overwrites. Nothing is printed if the output
-/// is not a terminal.
-class ProgressLine {
- public:
-  explicit ProgressLine(bool is_wanted) : is_wanted_(is_wanted && isatty(STDERR_FILENO) == 1) {}
-  void show(const std::string& text) {
-    if (!is_wanted_) return;
-    std::fprintf(stderr, "\r\033[K%s", text.c_str());
-    std::fflush(stderr);
-  }
-  ~ProgressLine() { show(""); }
-
- private:
-  bool is_wanted_;
-};
-
 }  // namespace
+
+ProgressLine::ProgressLine(bool is_wanted) : is_wanted_(is_wanted && isatty(STDERR_FILENO) == 1) {}
+
+void ProgressLine::show(const std::string& text) const {
+  if (!is_wanted_) return;
+  std::fprintf(stderr, "\r\033[K%s", text.c_str());
+  std::fflush(stderr);
+}
 
 std::expected<std::string, int> wait_for_end(const Options& options, const Members& members,
                                              const std::string& path, const ReadProgress& read) {

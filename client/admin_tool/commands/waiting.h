@@ -9,6 +9,18 @@
 
 namespace coterie::admin_tool {
 
+/// A progress line on the terminal, which each update overwrites. Nothing is printed if the output
+/// is not a terminal.
+class ProgressLine {
+ public:
+  explicit ProgressLine(bool is_wanted);
+  ~ProgressLine() { show(""); }
+  void show(const std::string& text) const;
+
+ private:
+  bool is_wanted_;
+};
+
 /// The progress of work that runs on several nodes.
 struct Progress {
   bool is_over = true;  ///< true if none of the nodes that answered is still working

@@ -63,7 +63,7 @@ std::string unready_in(const nlohmann::ordered_json& status, std::span<const Loc
         problem.at("code") == "settings_differ" || problem.at("code") == "setting_ignored";
     // Nor does it finish the work of an operator, or make room in a bucket.
     if (problem.at("code").get<std::string>().ends_with("_unfinished")) continue;
-    if (problem.at("code") == "bucket_full") continue;
+    if (problem.at("code") == "bucket_full" || problem.at("code") == "index_blocked") continue;
     if (problem.at("level") != "ok" && !is_in_file) return problem.at("text").get<std::string>();
   }
   return "";

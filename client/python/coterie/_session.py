@@ -64,6 +64,8 @@ class Call:
     is_urgent: bool = False
     #: If true, the call carries no password.
     is_anonymous: bool = False
+    #: If true, the call asks an index. All nodes refuse it while that index is being built.
+    is_query: bool = False
 
 
 @dataclass(frozen=True)
@@ -315,7 +317,7 @@ class Session:
             raise _in_doubt(what) from cause
         answer = Answer(url, got.status, got.headers, got.body, got.stream)
         error = _error_in(answer, call)
-        if isinstance(error, (Unavailable, UnknownOutcome)) and not isinstance(error, RateLimited):
+        if error is not None and _is_fault_of_node(error, call):
             self.avoid(url)
         else:
             self._nodes.on_success(url)
@@ -360,6 +362,13 @@ def _members_in(answer: Answer) -> list[Any]:
         return list(document["nodes"])
     except (ValueError, KeyError, TypeError):
         raise Error("refused", _foreign(answer)) from None
+
+
+def _is_fault_of_node(error: Error, call: Call) -> bool:
+    """Returns False if the other nodes would give the same error."""
+    awaits_index = call.is_query and error.code == "unavailable" and error.retry_after > 0
+    return (isinstance(error, (Unavailable, UnknownOutcome)) and
+            not isinstance(error, RateLimited) and not awaits_index)
 
 
 def _error_in(answer: Answer, call: Call) -> Error | None:

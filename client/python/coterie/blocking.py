@@ -105,6 +105,9 @@ class Bucket:
     scan_keys = _iterator(AsyncBucket.scan_keys)
     count = _call(AsyncBucket.count)
     delete_range = _call(AsyncBucket.delete_range)
+    find = _iterator(AsyncBucket.find)
+    find_keys = _iterator(AsyncBucket.find_keys)
+    find_count = _call(AsyncBucket.find_count)
     changes = _iterator(AsyncBucket.changes)
     change_pages = _iterator(AsyncBucket.change_pages)
 

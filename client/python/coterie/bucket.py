@@ -13,6 +13,7 @@ from ._batch import Batch, BatchResult as BatchResult
 from ._encoding import (Data, Seconds, checked_context, from_json, stated, to_body, to_bytes,
                         to_int64, to_ms, to_seconds, to_segment, to_url)
 from ._io import now
+from ._query import Query, QueryValue as QueryValue
 from ._session import Attempts, Call, Deadline, Session
 from .errors import (ConditionFailed, Error, InvalidArgument, PartlyDeleted, RateLimited,
                      Unavailable, invalid)
@@ -220,7 +221,7 @@ class AsyncBucket:
                   page_size: int = 1000) -> AsyncGenerator[tuple[bytes, bytes], None]:
         """Yields only the key and the sort key of each record of scan()."""
         return self._records(stated(partition=partition, limit=page_size, only="keys"),
-                             lambda one: (from_json(one["key"]), from_json(one["sort_key"])))
+                             _keys_from)
 
     async def count(self, key: Data | None = None, *, start: Data | None = None,
                     end: Data | None = None, prefix: Data | None = None) -> int:
@@ -254,6 +255,38 @@ class AsyncBucket:
                 return deleted
             if reached := from_json(answer["next"]) or reached:
                 query["from"] = to_url(reached)
+
+    def find(self, index: str, *equal: QueryValue, start: QueryValue | None = None,
+             end: QueryValue | None = None, prefix: Data | None = None, key: Data | None = None,
+             descending: bool = False, limit: int | None = None) -> AsyncGenerator[Record, None]:
+        """Yields the records that an index finds, in the order of its fields, and at most `limit`.
+
+        The first fields of the index have the values `equal`. The next field lies from `start` to
+        before `end`, and begins with `prefix`. Types count: 1, "1" and True are three different
+        values. With `key`, only the records of this partition key match. The pages are read at
+        different times, so they are not a snapshot."""
+        query = Query(self._session, self._path, self._timeout, self._read_options, index=index,
+                      equal=equal, start=start, end=end, prefix=prefix, key=key,
+                      descending=descending)
+        return query.records(limit, record_from)
+
+    def find_keys(self, index: str, *equal: QueryValue, start: QueryValue | None = None,
+                  end: QueryValue | None = None, prefix: Data | None = None,
+                  key: Data | None = None, descending: bool = False,
+                  limit: int | None = None) -> AsyncGenerator[tuple[bytes, bytes], None]:
+        """Yields only the key and the sort key of each record of find()."""
+        query = Query(self._session, self._path, self._timeout, self._read_options, index=index,
+                      equal=equal, start=start, end=end, prefix=prefix, key=key,
+                      descending=descending, only="keys")
+        return query.records(limit, _keys_from)
+
+    async def find_count(self, index: str, *equal: QueryValue, start: QueryValue | None = None,
+                         end: QueryValue | None = None, prefix: Data | None = None,
+                         key: Data | None = None) -> int:
+        """Returns the number of records in find()."""
+        query = Query(self._session, self._path, self._timeout, self._read_options, index=index,
+                      equal=equal, start=start, end=end, prefix=prefix, key=key, only="count")
+        return await query.count()
 
     async def changes(self, *, reader: str | None = None, from_now: bool = False,
                       follow: bool = True, part: int = 1,
@@ -396,6 +429,10 @@ def _range_query(key: Data | None, start: Data | None, end: Data | None,
     bounds = {"key": key, "from": start, "to": end, "prefix": prefix}
     return {"key_encoding": "base64"} | {name: to_url(bound) for name, bound in bounds.items()
                                          if bound is not None and to_bytes(bound)}
+
+
+def _keys_from(document: Any) -> tuple[bytes, bytes]:
+    return from_json(document["key"]), from_json(document["sort_key"])
 
 
 def _last_expiry(record: Record) -> int | None:

@@ -28,8 +28,10 @@ using namespace std::chrono_literals;
 /// Prints each record as a line. If a record has concurrent values, each value gets a line.
 class Printer {
  public:
-  Printer(Format format, const Arguments& arguments)
-      : format_(format), shape_(arguments.shape), limit_(arguments.limit) {}
+  explicit Printer(const Arguments& arguments)
+      : format_(arguments.format.value_or(arguments.json ? Format::json_lines : Format::tsv)),
+        shape_(arguments.shape),
+        limit_(arguments.limit) {}
 
   void print(client::ScanRecord record) {
     if (record.siblings.empty() || is_at_limit()) return;
@@ -52,6 +54,7 @@ class Printer {
   /// Adds records that the nodes have only counted.
   void count(std::uint64_t records) { records_ += records; }
 
+  [[nodiscard]] Format format() const { return format_; }
   [[nodiscard]] bool is_at_limit() const { return limit_ != 0 && records_ >= limit_; }
   [[nodiscard]] std::uint64_t records() const { return records_; }
   [[nodiscard]] std::uint64_t with_siblings() const { return with_siblings_; }
@@ -153,13 +156,53 @@ void print_export_summary(const Printer& printer, Duration time) {
   }
 }
 
+/// Prints the error, the count or the summary, and returns the exit code.
+Exit finish_printing(const Arguments& arguments, const Printer& printer,
+                     const std::optional<Error>& failure, Duration time) {
+  if (!printer.is_good() && is_reader_gone()) return Exit::success;
+  if (failure) return complain(arguments, *failure);
+  if (!printer.is_good()) {
+    return complain(arguments, {.code = ErrorCode::io, .message = "cannot write standard output"});
+  }
+  if (arguments.shape != client::RangeShape::count) {
+    print_export_summary(printer, time);
+  } else if (printer.format() == Format::tsv) {
+    std::puts(std::to_string(printer.records()).c_str());
+  } else {
+    std::puts(count_to_json({arguments.bucket, arguments.key}, printer.records()).c_str());
+  }
+  return Exit::success;
+}
+
+/// Prints the pages of a query until its end or --limit. Returns the error that has stopped it.
+std::optional<Error> print_matches(const Arguments& arguments, client::Client& client,
+                                   Printer& printer) {
+  client::Query query = arguments.query;
+  query.bucket = arguments.bucket;
+  query.partition_key = arguments.key;
+  query.descending = arguments.is_descending;
+  client::FindOptions options{.r = arguments.r, .shape = arguments.shape};
+  for (client::Cursor cursor; printer.is_good() && !printer.is_at_limit();) {
+    if (arguments.limit != 0) {
+      options.page_records = static_cast<std::uint32_t>(
+          std::min<std::uint64_t>(arguments.limit - printer.records(), limits::scan_page_records));
+    }
+    auto page = client.find(query, cursor, options);
+    if (!page && wait_out_rate_limit(page.error())) continue;
+    if (!page) return page.error();
+    printer.count(page->count);
+    for (auto& record : page->records) printer.print(std::move(record));
+    if (page->is_last) break;
+    cursor = std::move(page->next);
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 Exit run_export(const Arguments& arguments, client::Client& client) {
   if (arguments.is_rdb) return run_rdb_export(arguments, client);
-  const Format format =
-      arguments.format.value_or(arguments.json ? Format::json_lines : Format::tsv);
-  Printer printer(format, arguments);
+  Printer printer(arguments);
   RedisDecoder decoder(
       [&printer](const FileRecord& record, redis::Type type) { printer.print(record, type); });
   const bool decodes = decodes_redis_data(arguments, client);
@@ -203,19 +246,15 @@ Exit run_export(const Arguments& arguments, client::Client& client) {
     }
   }
   progress.finish(state(), clock.now());
-  if (!printer.is_good() && is_reader_gone()) return Exit::success;
-  if (failure) return complain(arguments, *failure);
-  if (!printer.is_good()) {
-    return complain(arguments, {.code = ErrorCode::io, .message = "cannot write standard output"});
-  }
-  if (arguments.shape != client::RangeShape::count) {
-    print_export_summary(printer, clock.now() - begun);
-  } else if (format == Format::tsv) {
-    std::puts(std::to_string(printer.records()).c_str());
-  } else {
-    std::puts(count_to_json({arguments.bucket, arguments.key}, printer.records()).c_str());
-  }
-  return Exit::success;
+  return finish_printing(arguments, printer, failure, clock.now() - begun);
+}
+
+Exit run_find(const Arguments& arguments, client::Client& client) {
+  Printer printer(arguments);
+  const SystemClock clock;
+  const Instant begun = clock.now();
+  const auto failure = print_matches(arguments, client, printer);
+  return finish_printing(arguments, printer, failure, clock.now() - begun);
 }
 
 }  // namespace coterie::tool

@@ -16,6 +16,7 @@
 #include "node/admin/api/repair_admin.h"
 #include "node/admin/api/scrub_admin.h"
 #include "node/admin/health/facts.h"
+#include "node/admin/indexes/index_reports.h"
 #include "redis_formats/partition_key.h"
 
 namespace coterie::admin {
@@ -278,6 +279,8 @@ std::string activity_report(const NodeStatus& status) {
   add_latencies(out, status, requests);
   out["owners"] = owner_times_of(status);
   add_top_lists(out, status, requests);
+  out["encrypts"] = encrypts_its_data(status);
+  out["indexes"] = Json::parse(index_totals_text(status));
   out["documents"] = embedded_documents(status, now);
   return one_line(out);
 }

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <sstream>
 #include <string_view>
+#include <utility>
 
 #include "base/backup_limits.h"
 #include "base/limits.h"
@@ -12,6 +13,7 @@
 #include "base/text/text.h"
 #include "base/wire/feature_bits.h"
 #include "node/admin/api/orders.h"
+#include "node/admin/indexes/index_orders.h"
 #include "node/common/features.h"
 #include "node/config/settings.h"
 #include "ring/file_store.h"
@@ -146,10 +148,15 @@ Result<topology::Order> staging_order(Order order, std::uint32_t replicas) {
   if (!base) return std::unexpected(base.error());
   if (*base > limits::revision_base_most) return wrong_order("\"revision_base\" is too high");
   order.erase("revision_base");
+  auto definitions =
+      read_index_definitions(order.contains("indexes") ? field(order, "indexes") : "[]");
+  if (!definitions) return std::unexpected(definitions.error());
+  order.erase("indexes");
   auto bucket = bucket_of(order, replicas);
   if (!bucket) return std::unexpected(bucket.error());
   bucket->name.insert(0, staging_prefix);
   bucket->revision_base = *base;
+  bucket->indexes = *std::move(definitions);
   return topology::CreateBucket{.bucket = *bucket};
 }
 

@@ -25,7 +25,7 @@ namespace coterie::admin {
 
 /// Parses the order "stage_bucket", which creates a staging bucket. It has the same fields as
 /// "create_bucket", plus "revision_base". The bucket's name is `staging_prefix` followed by the
-/// field "name".
+/// field "name". The optional field "indexes" is a text with the JSON list that /v1/ring shows.
 [[nodiscard]] Result<topology::Order> staging_order(Order order, std::uint32_t replicas);
 
 /// Parses the order "finish_restore". Its fields are "prefix" and "names", a space-separated list.

@@ -11,6 +11,7 @@
 #include "node/admin/api/scrub_admin.h"
 #include "node/admin/health/facts.h"
 #include "node/admin/health/verdict.h"
+#include "node/admin/indexes/index_orders.h"
 #include "node/common/copy_health.h"
 #include "node/config/settings.h"
 #include "node/service/activity/report.h"
@@ -516,6 +517,7 @@ std::string ring_document(const NodeStatus& status, std::optional<PartitionId> p
     settings["redis_database"] = bucket.database_number ? Json(*bucket.database_number) : Json();
     settings["redis_layout"] =
         bucket.key_layout == KeyLayout::none ? Json() : Json(name_of(bucket.key_layout));
+    settings["indexes"] = Json::parse(index_definitions_text(bucket.indexes));
     buckets.push_back(std::move(settings));
   }
   out["buckets"] = std::move(buckets);

@@ -16,6 +16,10 @@ inline constexpr std::size_t admin_keys = 200;
 inline constexpr std::chrono::seconds admin_keys_time{2};
 inline constexpr std::uint32_t admin_keys_page_records = 100;
 
+/// The console reads this many elements of a Redis key at once, and this many chunks of a string.
+inline constexpr std::size_t admin_redis_elements = 200;
+inline constexpr std::size_t admin_redis_chunks = 8;
+
 /// /v1/status and /metrics wait this long for the cursors of readers, and as long for the shards.
 inline constexpr std::chrono::milliseconds admin_cursors_time{500};
 /// To find the first unread note of a reader, a shard fetches this many notes from the disk.

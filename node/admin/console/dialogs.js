@@ -3,22 +3,26 @@
 import {Refusal, get, post, setAccount} from "./api.js";
 import {byId, el, fill, sentence} from "./dom.js";
 import {cancelJobsUnlessOf, clearFiles, isFilePage} from "./folders.js";
+import {isRecordPage} from "./record_parts.js";
+import {clearRecords} from "./records.js";
 import {clearChart, isChartPage} from "./results.js";
 
-/** Opens the file page for a user without the role monitor. Returns true if it did. */
-export async function turnsToFiles(error) {
-  if (error.status !== 403 || isChartPage() || isFilePage()) return false;
-  const {url, may_use} = await get("v1/files").catch(() => ({}));
-  if (!url || !may_use) return false;
-  location.replace("#files");
-  return true;
+/** Opens the files or the records for a user without the role monitor. Returns true if it did. */
+export async function turnsToData(error) {
+  if (error.status !== 403 || isChartPage() || isFilePage() || isRecordPage()) return false;
+  const [{url, may_use}, {buckets}] =
+    await Promise.all(["v1/files", "v1/records"].map(path => get(path).catch(() => ({}))));
+  const page = url && may_use ? "#files" : buckets?.length > 0 && "#records";
+  if (page) location.replace(page);
+  return Boolean(page);
 }
 
-/** Throws unless the user may see the page. Charts and files do not need the role monitor. */
+/** Throws unless the user may see the page. Only the cluster's page needs the role monitor. */
 const checkAccount = () =>
-  get(isChartPage() ? "v1/records" : isFilePage() ? "v1/files" : "v1/status").catch(async error => {
-    if (!await turnsToFiles(error)) throw error;
-  });
+  get(isChartPage() || isRecordPage() ? "v1/records" : isFilePage() ? "v1/files" : "v1/status")
+    .catch(async error => {
+      if (!await turnsToData(error)) throw error;
+    });
 
 /** Shows the log-in form in place of the panels. Resolves when the node accepts a password. */
 export function logIn({reason, isOptional}) {
@@ -31,6 +35,7 @@ export function logIn({reason, isOptional}) {
   fill(byId("explanation"));
   clearChart();
   clearFiles();
+  clearRecords();
   fill(byId("log-in-error"), reason && sentence(reason));
   form.querySelector("a").hidden = !isOptional;
   form.querySelector("a").onclick = event => {

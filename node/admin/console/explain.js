@@ -3,6 +3,7 @@
 import {Refusal, get, toBase64} from "./api.js";
 import {byId, el, fill, nodeName, pill, sentence, small, table} from "./dom.js";
 import {bytes, counted, timeOfDay} from "./format.js";
+import {addressOf} from "./record_parts.js";
 
 const form = byId("explain");
 const fields = form.elements;
@@ -25,14 +26,15 @@ function ownerRow(owner) {
     bytes(owner.record_bytes), el("code", {}, owner.digest)];
 }
 
-function explanation({text, placement, owners, equal}) {
+function explanation({text, placement, owners, equal, bucket, key_base64, sort_key_base64}) {
   const [verdict, ...details] = text.split("\n");
   const isWell = equal.record !== false && owners.every(owner => !owner.error);
   return [
     el("h3", {class: isWell ? "good" : "warning"}, sentence(verdict)),
     details.map(line => el("p", {}, sentence(line))),
     small(`At ${timeOfDay(Date.now())} · `,
-      `partition ${placement.partition} · R = ${placement.r} · W = ${placement.w}`),
+      `partition ${placement.partition} · R = ${placement.r} · W = ${placement.w} · `,
+      el("a", {href: addressOf({bucket, key_base64, sort_key_base64})}, "Open the record")),
     table({Owner: "", Zone: "", Record: "", Version: "words", Size: "", Digest: ""},
       owners.map(ownerRow)),
   ];
@@ -74,7 +76,7 @@ form.onsubmit = event => {
 };
 
 document.addEventListener("keydown", event => {
-  if (event.key !== "/" || event.target.matches("input:not([type=checkbox])")) return;
+  if (event.key !== "/" || event.target.matches("input:not([type=checkbox]), textarea")) return;
   event.preventDefault();
   fields.key.focus();
 });

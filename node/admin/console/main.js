@@ -3,7 +3,7 @@
 import {Refusal, get, hasAccount} from "./api.js";
 import {latestAdvice, showAutopilot} from "./autopilot.js";
 import {showCharts} from "./charts.js";
-import {logIn, turnsToFiles} from "./dialogs.js";
+import {logIn, turnsToData} from "./dialogs.js";
 import {byId, el, fill, labelOf, sentence} from "./dom.js";
 import {showBuckets} from "./explain.js";
 import {showFeeds} from "./feeds.js";
@@ -12,6 +12,8 @@ import {isFilePage, noteUser, turnFolder, updateFiles} from "./folders.js";
 import {timeOfDay} from "./format.js";
 import {History} from "./history.js";
 import {showNodes} from "./nodes.js";
+import {isRecordPage} from "./record_parts.js";
+import {clearRecords, updateRecords} from "./records.js";
 import {showHotKeys, showHotPartitions, showSlowRequests} from "./requests.js";
 import {clearChart, isChartPage, updateChart} from "./results.js";
 import {showRing} from "./ring.js";
@@ -37,7 +39,7 @@ let isFrozen = false;
 let endPause = () => {};
 
 const isLoggingIn = () => !byId("log-in").hidden;
-const isClusterPage = () => !isChartPage() && !isFilePage();
+const isClusterPage = () => !isChartPage() && !isFilePage() && !isRecordPage();
 
 function colorOf(node) {
   if (!colorByNode.has(node.id)) colorByNode.set(node.id, `color${colorByNode.size % NODE_COLORS}`);
@@ -149,10 +151,21 @@ async function updateFilePage() {
   showAccount(account);
 }
 
+async function updateRecordPage() {
+  const account = await get("v1/whoami");
+  if (isLoggingIn() || !isRecordPage()) return;
+  await updateRecords(account);
+  if (isLoggingIn() || !isRecordPage()) return;
+  byId("records").hidden = false;
+  fill(byId("source"), account.user);
+  showAccount(account);
+}
+
 /** Leaves the page that was shown. The password stays, because the browser loads nothing. */
 function turnPage() {
   const [id, href] = isChartPage() ? ["charts", "#charts"]
-    : isFilePage() ? ["browser", "#files"] : ["cluster", "#"];
+    : isFilePage() ? ["browser", "#files"]
+      : isRecordPage() ? ["records", "#records"] : ["cluster", "#"];
   for (const page of document.querySelectorAll(`main:not(#${id})`)) page.hidden = true;
   for (const link of byId("pages").children) {
     link.ariaCurrent = link.getAttribute("href") === href ? "page" : null;
@@ -161,6 +174,7 @@ function turnPage() {
   shownView = null;
   setFrozen(false);
   clearChart();
+  clearRecords();
   turnFolder();
   endPause();
 }
@@ -172,7 +186,8 @@ async function keepUpdating() {
     try {
       if (!isLoggingIn() && !isClusterPage()) {
         history.addGap(Date.now() / 1000);
-        await (isChartPage() ? updateChartPage() : updateFilePage());
+        await (isChartPage() ? updateChartPage()
+          : isFilePage() ? updateFilePage() : updateRecordPage());
       } else if (!isLoggingIn()) {
         view = await fetchView(view);
         if (!isLoggingIn() && isClusterPage()) show(isFrozen ? shownView : view);
@@ -180,7 +195,7 @@ async function keepUpdating() {
       byId("gone").hidden = true;
     } catch (error) {
       history.addGap(Date.now() / 1000);
-      if (address !== location.hash || await turnsToFiles(error)) continue;
+      if (address !== location.hash || await turnsToData(error)) continue;
       if (error.status === 401 || error.status === 403) {
         await logIn({reason: hasAccount() && error.message});
         setFrozen(false);

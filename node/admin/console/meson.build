@@ -13,6 +13,7 @@ console_files = custom_target('console files',
           'folders.js', 'jobs.js', 's3.js', 's3_changes.js', 's3_listings.js',
           'explain.js', 'feeds.js', 'files.js', 'format.js', 'history.js', 'main.js', 'nodes.js',
           'requests.js', 'result_lines.js', 'results.js', 'ring.js', 'sites.js', 'verdict.js',
+          'record.js', 'record_parts.js', 'record_types.js', 'records.js', 'values.js',
           'sizes.js', 'work.js', uplot],
   output: 'console_files.cc',
   command: [find_program('embed'), '@OUTPUT@', '@INPUT@'])

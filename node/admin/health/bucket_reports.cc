@@ -5,6 +5,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "node/admin/indexes/index_orders.h"
+
 namespace coterie::admin {
 
 Result<std::vector<BucketReport>> report_buckets(const NodeStatus& status, const Source& source) {
@@ -40,7 +42,8 @@ std::string buckets_document(std::span<const BucketReport> reports) {
                        {"evict", name_of(bucket.eviction)},
                        {"is_full", is_full},
                        {"max_requests_per_second", bucket.max_requests_per_second},
-                       {"max_bytes_per_second", bucket.max_bytes_per_second}});
+                       {"max_bytes_per_second", bucket.max_bytes_per_second},
+                       {"indexes", Json::parse(index_definitions_text(bucket.indexes))}});
   }
   return Json({{"format", 1}, {"buckets", std::move(buckets)}}).dump(2) + "\n";
 }

@@ -78,6 +78,9 @@ Facts facts_of(const NodeStatus& status) {
   out.held_back = held_back_in(status.shards);
   for (const auto& shard : status.shards) {
     out.full_buckets.insert(shard.full_buckets.begin(), shard.full_buckets.end());
+    for (const index::Status& each : shard.indexes) {
+      if (each.state == index::Status::State::blocked) out.blocked_indexes.insert(each.id);
+    }
   }
   for (const BrokenLink& link : status.view->broken_links()) {
     out.broken_links.push_back(

@@ -15,6 +15,7 @@
 #include "node/admin/health/tenants.h"
 #include "node/admin/health/tls_facts.h"
 #include "node/admin/health/voters.h"
+#include "node/admin/indexes/index_reports.h"
 #include "ring/autopilot/situation.h"
 
 namespace coterie::admin {
@@ -489,6 +490,7 @@ Verdict judge(const Facts& facts) {
   judge_lagging(facts, out.problems);
   judge_unfinished(facts, out.problems);
   judge_buckets(facts, out.problems);
+  judge_indexes(facts, out.problems);
   judge_tenants(facts, out.problems);
   std::ranges::stable_sort(out.problems, std::ranges::greater{}, &Problem::level);
   say_once(impact.text, out.problems);

@@ -112,6 +112,7 @@ struct Facts {
   bool are_owners_new = false;                // as in ShardStatus
   std::set<BucketId> full_buckets = {};       // the buckets that refuse data at their size limit
   HeldBackBuckets held_back = {};
+  std::set<std::uint64_t> blocked_indexes = {};  // see index::Status::State::blocked
 
   [[nodiscard]] std::set<NodeId> reachable() const;
 };
@@ -128,8 +129,8 @@ struct Problem {
   std::string text;
   /// The node that has the problem. Zero if the problem concerns the whole cluster.
   NodeId node;
-  /// The bucket that is held back; empty for other problems. Several nodes may report it with the
-  /// same code. Tools then show one notice.
+  /// The bucket that is held back or has blocked indexes; otherwise empty. Several nodes may report
+  /// it with the same code. Tools then show one notice.
   std::string bucket = {};
 };
 

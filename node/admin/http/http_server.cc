@@ -226,16 +226,17 @@ bool read_body(const httplib::Request& request, httplib::Response& response,
   // Skip multipart form data, because httplib would parse it instead of returning the raw bytes.
   // The admin door does not accept forms anyway.
   if (!has_body || request.is_multipart_form_data()) return true;
+  const std::size_t most =
+      request.path == data_path ? data_request_bytes : limits::admin_request_bytes;
   std::size_t bytes = 0;
   const bool was_read = read([&](const char* data, std::size_t size) {
     bytes += size;
-    if (bytes <= limits::admin_request_bytes) body.append(data, size);
-    return bytes <= thrown_away_most;
+    if (bytes <= most) body.append(data, size);
+    return bytes <= std::max(most, thrown_away_most);
   });
-  if (bytes > limits::admin_request_bytes) {
+  if (bytes > most) {
     refuse(response, 413, ErrorCode::too_large,
-           "the request's body is larger than " + std::to_string(limits::admin_request_bytes) +
-               " bytes");
+           "the request's body is larger than " + std::to_string(most) + " bytes");
     return false;
   }
   if (!was_read) {

@@ -24,13 +24,18 @@ namespace coterie::admin {
 /// Returns true if the user may see this partition key. An empty key stands for the whole bucket.
 using MayRead = std::function<bool(std::string_view bucket, std::string_view partition_key)>;
 
+/// A POST to this path may carry a value of the usual maximum size in base64, so its body has a
+/// limit of its own.
+inline constexpr std::string_view data_path = "/v1/data";
+inline constexpr std::size_t data_request_bytes = 3U << 19;
+
 struct HttpRequest {
   std::string path;
   // The URL's query parameters. If a name occurs more than once, its first value is used.
   std::map<std::string, std::string> parameters;
   bool is_post = false;
   // The Content-Type header and the body, both set only for POST. The body is at most
-  // limits::admin_request_bytes long.
+  // limits::admin_request_bytes long, or data_request_bytes.
   std::string content_type;
   std::string body;
   std::map<std::string, std::string> headers;  // the HTTP headers, by their lower-case names

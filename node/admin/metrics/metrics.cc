@@ -11,6 +11,7 @@
 #include "node/admin/metrics/bucket_metrics.h"
 #include "node/admin/metrics/feed_metrics.h"
 #include "node/admin/metrics/file_metrics.h"
+#include "node/admin/metrics/index_metrics.h"
 #include "node/admin/metrics/metrics_page.h"
 #include "node/admin/metrics/shard_metrics.h"
 
@@ -225,6 +226,7 @@ std::string metrics_text(const NodeStatus& status, const Verdict& verdict,
   write_files(page, status.files);
   write_feeds(page, feeds);
   write_buckets(page, buckets);
+  write_index_metrics(page, status);
   write_tenants(page, status);
   write_autopilot(page, status, SystemClock().wall_now());
   return page.take();

@@ -13,6 +13,7 @@
 #include "ring/feeds.h"
 #include "ring/file_store.h"
 #include "ring/flush/steps.h"
+#include "ring/indexes/definitions.h"
 #include "ring/tilts.h"
 #include "ring/transition/entries.h"
 
@@ -62,6 +63,10 @@ Result<void> change_entry(EpochContents& next, const topology::Pause& order) {
 
 Result<void> change_entry(EpochContents& next, const topology::FenceBuckets& /*order*/) {
   return transition::open_fence(next);
+}
+
+Result<void> change_entry(EpochContents& next, const topology::DropIndex& order) {
+  return drop_index(next, order.bucket, order.name);
 }
 
 autopilot::Policy changed(const autopilot::Policy& policy, const topology::SetAutopilot& order) {
@@ -258,6 +263,10 @@ void Orders::carry_out(const topology::CreateBucket& order, Answered done) {
         if (!bucket.is_staging()) return fine;
         bucket.max_requests_per_second = bucket.max_bytes_per_second = 0;
       }
+      if (auto fine = check_if(!bucket.indexes.empty(), *view, wire::indexes_feature); !fine) {
+        if (!bucket.is_staging()) return fine;
+        bucket.indexes.clear();
+      }
       return create_with_redis(next, std::move(bucket), *view);
     };
     propose_entry(create, std::move(then));
@@ -286,6 +295,14 @@ void Orders::carry_out(const topology::SetBucket& order, Answered done) {
     return set_with_redis(next, order, *view);
   };
   propose_entry(change, std::move(done));
+}
+
+void Orders::carry_out(const topology::CreateIndex& order, Answered done) {
+  const auto create = [this, order](EpochContents& next) {
+    if (auto fine = check_may_use(*view_(), wire::indexes_feature); !fine) return fine;
+    return create_index(next, order.bucket, order.index);
+  };
+  propose_entry(create, std::move(done));
 }
 
 void Orders::carry_out(const topology::AdoptRedis& order, Answered done) {

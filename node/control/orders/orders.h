@@ -83,6 +83,7 @@ class Orders {
   void carry_out(const topology::CreateFileStore& order, Answered done);
   void carry_out(const topology::FinishRestore& order, Answered done);
   void carry_out(const topology::SetBucket& order, Answered done);
+  void carry_out(const topology::CreateIndex& order, Answered done);
   void carry_out(const topology::AdoptRedis& order, Answered done);
   void carry_out(const topology::DeleteBucket& order, Answered done);
   void carry_out(const topology::Abort& order, Answered done);

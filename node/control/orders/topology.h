@@ -92,6 +92,17 @@ struct SetBucket {
   BucketSettings settings;
 };
 
+/// See create_index in ring/indexes/definitions.h.
+struct CreateIndex {
+  std::string bucket;
+  Index index;
+};
+
+struct DropIndex {
+  std::string bucket;
+  std::string name;
+};
+
 /// Stores the Redis settings that a node has chosen for buckets without any. Nodes give this order
 /// by themselves (node/redis/server/adoption.h).
 struct AdoptRedis {
@@ -140,9 +151,10 @@ struct StageBalance {
   bool resets = false;  ///< stage the plan that undoes all balancing instead
 };
 
-using Order = std::variant<Look, Stage, Unstage, Clear, Commit, Abort, Pause, CreateBucket,
-                           SetBucket, AdoptRedis, DeleteBucket, FinishRestore, FenceBuckets,
-                           ForceLineage, CreateFileStore, SetAutopilot, StageBalance>;
+using Order =
+    std::variant<Look, Stage, Unstage, Clear, Commit, Abort, Pause, CreateBucket, SetBucket,
+                 AdoptRedis, DeleteBucket, FinishRestore, FenceBuckets, ForceLineage,
+                 CreateFileStore, SetAutopilot, StageBalance, CreateIndex, DropIndex>;
 
 /// The state of the ring after an order was carried out.
 struct Answer {

@@ -194,6 +194,11 @@ std::optional<Bytes> refusal(Words words) {
       return "ERR Coterie sends no snapshots to replicas or to redis-cli --rdb. To get an RDB "
              "file, run: coterie export --format rdb > dump.rdb";
     }
+    if (is_word(words[0].substr(0, 3), "ft.")) {
+      return "ERR unknown command '" + Bytes(words[0].substr(0, shown_bytes)) +
+             "': Coterie has no full-text search. To find records by a field, see: cluster-admin "
+             "index --help";
+    }
     Bytes text = "ERR unknown command '" + Bytes(words[0].substr(0, shown_bytes)) +
                  "', with args beginning with: ";
     std::size_t shown = 0;

@@ -59,6 +59,16 @@ void append_state_headers(Bytes& lines, const RecordState& state) {
   }
 }
 
+void append_retry_header(Bytes& lines, const Error& error, int status) {
+  if (status != 429 && (status != 503 || error.retry_after_ms == 0)) return;
+  const std::uint64_t seconds = (std::uint64_t{error.retry_after_ms} + 999) / 1000;
+  lines.append("Retry-After: ").append(std::to_string(seconds)).append("\r\n");
+}
+
+void write_keys(JsonWriter& json, BytesView key, BytesView sort_key) {
+  json.open('{').key("key").bytes(key).key("sort_key").bytes(sort_key).close('}');
+}
+
 void write_record_fields(JsonWriter& json, BytesView key, BytesView sort_key,
                          const RecordState& state) {
   json.key("key").bytes(key).key("sort_key").bytes(sort_key);
@@ -172,8 +182,8 @@ Rejection rejection_of(const http::BadInput& input) {
       return {invalid("the URL must be a path, with two hexadecimal digits after each %").error()};
     case Kind::head_too_large:
       return {{ErrorCode::too_large,
-               "the URL and the headers may have 32 KiB; a batch takes longer contexts, and a POST "
-               "to a feed longer cursors"},
+               "the URL and the headers may have 32 KiB; a batch takes longer contexts, a POST to "
+               "a feed longer cursors, and a POST to an index longer values"},
               431};
     case Kind::incomplete_body:
       return {invalid("the body is shorter than the request announced").error()};

@@ -27,7 +27,11 @@ struct RecordState {
 
 /// Appends the headers that a read and a write have in common.
 void append_state_headers(Bytes& lines, const RecordState& state);
+/// Appends Retry-After if the client should wait before it repeats the request.
+void append_retry_header(Bytes& lines, const Error& error, int status);
 
+/// Writes an entry of a KeyPage.
+void write_keys(JsonWriter& json, BytesView key, BytesView sort_key);
 /// Writes the fields of a Record, without the braces around them.
 void write_record_fields(JsonWriter& json, BytesView key, BytesView sort_key,
                          const RecordState& state);

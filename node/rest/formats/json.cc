@@ -26,8 +26,8 @@ class TreeBuilder {
   bool number_unsigned(std::uint64_t value) {
     return add(Json::Kind::integer, std::to_string(value));
   }
-  bool number_float(double /*value*/, const std::string& /*text*/) {
-    return add(Json::Kind::fraction);
+  bool number_float(double /*value*/, const std::string& text) {
+    return add(Json::Kind::fraction, text);
   }
   bool string(std::string& value) { return add(Json::Kind::string, std::exchange(value, {})); }
   static bool binary(nlohmann::json::binary_t& /*value*/) { return false; }
@@ -99,6 +99,13 @@ Result<Json> parse_json(BytesView text, TooDeep too_deep) {
   return builder.take(nlohmann::json::sax_parse(text.begin(), text.end(), &builder), too_deep);
 }
 
+std::optional<Bytes> bytes_in(const Json& value) {
+  if (value.kind == Json::Kind::string) return value.text;
+  const bool is_encoded = value.items.size() == 1 && value.items[0].name == "base64" &&
+                          value.items[0].kind == Json::Kind::string;
+  return is_encoded ? from_any_base64(value.items[0].text) : std::nullopt;
+}
+
 Fields::Fields(const Json& object, std::string place) : object_(object), place_(std::move(place)) {
   if (object.kind == Json::Kind::object) return;
   mistake_ = invalid((place_.empty() ? "the body" : place_) + " must be a JSON object").error();
@@ -125,11 +132,7 @@ std::string Fields::word(std::string_view name) {
 }
 
 Bytes Fields::bytes(std::string_view name) {
-  const Json& value = need(name);
-  if (value.kind == Json::Kind::string) return value.text;
-  const bool is_encoded = value.items.size() == 1 && value.items[0].name == "base64" &&
-                          value.items[0].kind == Json::Kind::string;
-  auto decoded = is_encoded ? from_any_base64(value.items[0].text) : std::nullopt;
+  auto decoded = bytes_in(need(name));
   if (!decoded) complain(name, R"(must be a string, or {"base64": "..."} with valid Base64)");
   return std::move(decoded).value_or("");
 }

@@ -18,7 +18,7 @@ struct Json {
 
   Kind kind = Kind::null;
   std::string name = {};  ///< in its object
-  std::string text = {};  ///< a string, or an integer or boolean as it is written
+  std::string text = {};  ///< a string, or a number or boolean as it is written
   std::vector<Json> items = {};
 };
 
@@ -28,6 +28,9 @@ enum class TooDeep : std::uint8_t { refuse, drop };
 
 /// Errors: invalid_argument, too_large (too many values, or too deep).
 [[nodiscard]] Result<Json> parse_json(BytesView text, TooDeep too_deep = TooDeep::refuse);
+
+/// Returns the bytes of a string, or of an object with Base64. Returns nullopt for other values.
+[[nodiscard]] std::optional<Bytes> bytes_in(const Json& value);
 
 /// Reads the fields of one object. It keeps the first mistake, and returns harmless values from
 /// then on. A null counts as a missing field.

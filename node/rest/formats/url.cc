@@ -15,6 +15,8 @@ constexpr std::string_view buckets_prefix = "/v1/buckets/";
 constexpr std::string_view bucket_shape = "/v1/buckets/{bucket}";
 constexpr std::string_view shapes_in_bucket[] = {"/v1/buckets/{bucket}/keys/{key}",
                                                  "/v1/buckets/{bucket}/keys",
+                                                 "/v1/buckets/{bucket}/indexes/{index}",
+                                                 "/v1/buckets/{bucket}/indexes",
                                                  "/v1/buckets/{bucket}/batch",
                                                  "/v1/buckets/{bucket}/transaction",
                                                  "/v1/buckets/{bucket}/feed",
@@ -85,6 +87,7 @@ constexpr ParameterRow parameter_rows[] = {
     {"from", "", [](auto text, auto& out) { return read_bytes(text, out.from); }},
     {"to", "", [](auto text, auto& out) { return read_bytes(text, out.to); }},
     {"prefix", "", [](auto text, auto& out) { return read_bytes(text, out.prefix); }},
+    {"value", "", [](auto text, auto& out) { return read_bytes(text, out.values.emplace_back()); }},
     {"descending", a_truth, [](auto text, auto& out) { return read_choice(text, out.descends); }},
     {"only", "keys or count",
      [](auto text, auto& out) {
@@ -146,7 +149,9 @@ Result<Path> parse_path(std::string_view raw_path) {
     auto bucket = percent_decoded(raw_bucket);
     auto name = percent_decoded(inner.substr(fixed.size()));
     if (!bucket || !name) return invalid("two hexadecimal digits must follow each % in the path");
-    return Path{.shape = shape, .bucket = *std::move(bucket), .name = *std::move(name)};
+    Path out{.shape = shape, .bucket = *std::move(bucket)};
+    (shape.ends_with("{index}") ? out.index : out.name) = *std::move(name);
+    return out;
   }
   return Path{};
 }
@@ -159,14 +164,16 @@ Result<Parameters> parse_parameters(const http::Pairs& query, std::string_view a
       return invalid("this request has no parameter " + shown(name) +
                      (allowed.empty() ? "" : "; it has: " + std::string(allowed)));
     }
-    if (http::find_value(query, name) != &value)
+    if (name != "value" && http::find_value(query, name) != &value)
       return invalid("the parameter " + name + " is given twice");
     if (!row->read(value, out))
       return invalid("the parameter " + name + " must be " + std::string(row->must_be));
   }
   if (out.part > out.parts) return invalid("the parameter part must not be greater than parts");
   if (!out.has_base64_keys) return out;
-  for (Bytes* each : {&out.key, &out.sort_key, &out.from, &out.to, &out.prefix}) {
+  std::vector<Bytes*> encoded = {&out.key, &out.sort_key, &out.from, &out.to, &out.prefix};
+  for (Bytes& value : out.values) encoded.push_back(&value);
+  for (Bytes* each : encoded) {
     auto decoded = from_any_base64(*each);
     if (!decoded) return invalid("with key_encoding=base64, " + shown(*each) + " must be Base64");
     *each = *std::move(decoded);

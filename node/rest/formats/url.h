@@ -21,6 +21,7 @@ struct Path {
   std::string_view shape = {};
   std::string bucket = {};
   Bytes name = {};  ///< the key, or the name of a reader
+  std::string index = {};
 };
 [[nodiscard]] Result<Path> parse_path(std::string_view raw_path);
 
@@ -41,6 +42,8 @@ struct Parameters {
   Bytes to = {};
   Bytes prefix = {};
   Bytes cursor = {};
+  std::string index = {};          ///< from the path
+  std::vector<Bytes> values = {};  ///< of all parameters `value`, in their order
   std::uint64_t ttl_ms = 0;
   std::optional<PartitionId> partition = {};
   std::uint32_t limit = limits::scan_page_records;

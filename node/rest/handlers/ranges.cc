@@ -120,7 +120,7 @@ class RangeJob final : public Job {
   void add(BytesView key, BytesView sort_key, RecordState state) {
     ++records_;
     if (asked_.shape == wire::RangeShape::keys) {
-      json_.open('{').key("key").bytes(key).key("sort_key").bytes(sort_key).close('}');
+      write_keys(json_, key, sort_key);
     } else if (!only_counts()) {
       if (exchange_.bucket().is_linearizable()) state.revision = revision_in(state.context);
       write_record(json_, key, sort_key, state);

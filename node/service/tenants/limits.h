@@ -13,7 +13,7 @@ inline constexpr int tenant_memory_requests = 1000;
 inline constexpr auto tenant_memory_least = std::chrono::milliseconds(500);
 /// The interval at which a shard computes the shares.
 inline constexpr auto share_period = std::chrono::milliseconds(50);
-/// No request waits while a shard is busy for less than this part of the time.
+/// A shard holds requests back only if it is busy for at least this part of the time.
 inline constexpr double share_busy_least = 0.25;
 /// Several tenants together get this part of a shard's time. The pauses keep all queues short.
 inline constexpr double share_capacity = 0.8;
@@ -35,8 +35,8 @@ inline constexpr std::size_t share_waiting_requests = 8192;
 /// Each of these queues may hold 1/4 of the request bytes that a shard admits.
 inline constexpr std::size_t share_waiting_part = 4;
 
-/// While the disk is behind, a shard counts the bytes that each tenant asks to write. It halves
-/// these counts at this interval.
+/// If the disk is too slow for the writes, a shard counts the bytes that each tenant writes. It
+/// halves these counts at this interval, so that old writes stop counting.
 inline constexpr auto write_share_period = std::chrono::milliseconds(500);
 /// A tenant with less than 1/8 of the highest count may still write while the others are refused.
 inline constexpr unsigned write_share_small = 8;

@@ -24,6 +24,11 @@ Result<coordinator::LocalMinted> LocalCopies::mint(const wire::ReplicaScope& sco
   const auto found = held_.find(scope, replica::Use::mint);
   if (!found) return std::unexpected(found.error());
   auto& copy = **found;
+  if (!put.is_restore && !put.put.is_change) {
+    if (auto fits = held_.writer().check_value(put.key, put.put.value); !fits) {
+      return std::unexpected(fits.error());
+    }
+  }
   if (put.resolver == Resolver::merge) {
     if (auto taken = take_seen(copy, put); !taken) return std::unexpected(taken.error());
   }

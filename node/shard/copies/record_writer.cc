@@ -1,8 +1,10 @@
 #include "node/shard/copies/record_writer.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "base/limits.h"
+#include "node/index/indexes.h"
 #include "storage/records/record.h"
 #include "storage/records/register.h"
 
@@ -30,13 +32,32 @@ Result<LogPosition> RecordWriter::write(std::span<Write> writes,
     purge_schedule_.note_write(each, purge_due);
     if (each.space == Space::records && each.value) dead_stretches_.on_write(each.key);
   }
-  auto position = store_.append(writes);
+  const bool has_indexes = indexes_ != nullptr && !indexes_->is_idle();
+  auto position = has_indexes ? append_with_entries(writes) : store_.append(writes);
   if (position) return position;
   // The old records have stayed, and may be due.
   for (const Write& each : writes) {
     if (each.space == Space::records) purge_schedule_.note(each.key, WallTime());
   }
   return position;
+}
+
+Result<LogPosition> RecordWriter::append_with_entries(std::span<Write> writes) {
+  indexes_->draft(writes, with_entries_);
+  const bool has_entries = !with_entries_.empty();
+  if (has_entries) std::ranges::move(writes, std::back_inserter(with_entries_));
+  auto position = store_.append(has_entries ? with_entries_ : writes);
+  if (position) indexes_->confirm();
+  if (!has_entries) return position;
+  std::ranges::move(std::span(with_entries_).last(writes.size()), writes.begin());
+  with_entries_.clear();
+  if (with_entries_.capacity() > limits::batch_writes) with_entries_.shrink_to_fit();
+  return position;
+}
+
+Result<void> RecordWriter::check_value(BytesView key, BytesView value) {
+  if (indexes_ == nullptr || indexes_->is_idle()) return {};
+  return indexes_->check_value(key, value);
 }
 
 Result<LogPosition> RecordWriter::replace(const Replacement& replacement) {

@@ -16,6 +16,10 @@
 
 namespace coterie {
 
+namespace index {
+class Indexes;
+}
+
 /// Writes the records of a shard's copies to the store. Puts, merges, repairs,
 /// streams, votes, purges and erasures all end in write(). Used by one thread.
 class RecordWriter {
@@ -37,6 +41,10 @@ class RecordWriter {
   /// Makes replace() and drop_damaged() store the notes of feeds together with the records.
   void set_notes(feed::NoteLogs& notes) { notes_ = &notes; }
   void set_journal(feed::KeyJournal& journal) { journal_ = &journal; }
+  /// Makes write() store the entries of indexes together with the records.
+  void set_indexes(index::Indexes& indexes) { indexes_ = &indexes; }
+  /// Checks that the indexes can list the value of a client's put. Errors: too_large.
+  [[nodiscard]] Result<void> check_value(BytesView key, BytesView value);
   [[nodiscard]] PurgeSchedule& purge_schedule() { return purge_schedule_; }
   [[nodiscard]] DeadStretches& dead_stretches() { return dead_stretches_; }
 
@@ -52,6 +60,7 @@ class RecordWriter {
 
  private:
   [[nodiscard]] Result<LogPosition> write_with_notes(std::optional<WallTime> purge_due);
+  [[nodiscard]] Result<LogPosition> append_with_entries(std::span<Write> writes);
   [[nodiscard]] bool is_smaller(const Replacement& replacement) const;
 
   Store& store_;
@@ -61,6 +70,8 @@ class RecordWriter {
   feed::KeyJournal* journal_ = nullptr;
   // The record, and then its notes. A member, so that replace() reuses the buffers.
   std::vector<Write> writes_{1};
+  index::Indexes* indexes_ = nullptr;
+  std::vector<Write> with_entries_;  // a member for the same reason
 };
 
 }  // namespace coterie

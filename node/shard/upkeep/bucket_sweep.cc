@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/codec.h"
+#include "node/feed/note_format.h"
 #include "node/shard/copies/key_bucket.h"
 #include "storage/records/record.h"
 
@@ -23,6 +24,11 @@ std::uint64_t deleted_buckets(const Epoch& epoch) {
   const auto left = std::ranges::count_if(
       epoch.buckets(), [highest](const Bucket& bucket) { return bucket.id <= highest; });
   return highest.value - static_cast<std::uint64_t>(left);
+}
+
+/// Returns the end of the keys to sweep. The entries of indexes lie behind all hints and notes.
+BytesView end_of(Space space) {
+  return space == Space::hints ? feed::notes_end : BytesView();
 }
 
 Write erasure_of(BytesView key, BytesView record) {
@@ -71,6 +77,7 @@ void BucketSweep::run() {
   parts_.parked.when_at_hand(
       {.space = space(),
        .key = progress_.next_key,
+       .to = Bytes(end_of(space())),
        .records = limits::batch_writes,
        .detail = Detail::outline},
       [this] {
@@ -103,7 +110,7 @@ bool BucketSweep::erase_batch() {
     return true;
   };
   const Detail detail = space() == Space::records ? Detail::outline : Detail::key;
-  if (!parts_.store.skim(detail, space(), progress_.next_key, {}, visit)) return false;
+  if (!parts_.store.skim(detail, space(), progress_.next_key, end_of(space()), visit)) return false;
   for (const Bytes& hint : hints) {
     if (!parts_.handoff.discard(hint)) return false;
   }

@@ -86,10 +86,10 @@ class Upkeep {
   [[nodiscard]] const sizes::BucketSizes& sizes() const { return sizes_; }
   [[nodiscard]] ShardStreams& streams() { return streams_; }
   [[nodiscard]] const ShardStreams& streams() const { return streams_; }
-
- private:
+  /// Returns true if background work should pause, because clients or the disk are waiting.
   [[nodiscard]] bool should_yield() const;
 
+ private:
   NodeId self_;
   const Clock& clock_;
   Store& store_;

@@ -147,6 +147,7 @@ void Scrub::begin_walk() {
   went_on_at_ = env_.clock.now();
   in_partition_ = {};
   save();
+  if (env_.on_begin) env_.on_begin();
 }
 
 void Scrub::end_walk() {

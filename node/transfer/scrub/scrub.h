@@ -39,6 +39,7 @@ class Scrub {
     std::function<bool()> should_yield;
     /// Returns how many damaged records are not repaired yet.
     std::function<std::size_t()> waiting;
+    std::function<void()> on_begin = {};
   };
   struct Options {
     ShardIndex shard;
@@ -59,6 +60,8 @@ class Scrub {
   /// Begins a scrub now. Returns false if a scrub is already running, or if the shard has not set
   /// up its copies yet (see on_view()).
   bool start();
+  /// Sets the handler that is called whenever a scrub begins.
+  void set_begin_handler(std::function<void()> handler) { env_.on_begin = std::move(handler); }
   /// Ends the running scrub. Returns false if there is none.
   bool cancel();
   [[nodiscard]] ScrubStatus status() const;

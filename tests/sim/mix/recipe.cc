@@ -8,9 +8,9 @@
 namespace coterie::sim {
 namespace {
 
-constexpr std::array feature_names = {"records",   "registers", "overwrites", "transactions",
-                                      "files",     "feeds",     "backups",    "merging",
-                                      "autopilot", "large",     "disks",      "ranges"};
+constexpr std::array feature_names = {"records", "registers", "overwrites", "transactions", "files",
+                                      "feeds",   "backups",   "merging",    "autopilot",    "large",
+                                      "disks",   "ranges",    "indexes"};
 
 /// Simulated disks are in memory, and a log fills each new segment with zeros.
 constexpr std::size_t small_segment_bytes = 1U << 20;
@@ -234,6 +234,9 @@ Recipe mixed_recipe(std::uint64_t seed) {
   if (may_have && !recipe.has_trials() && Random(seed ^ 0x72616e67).chance(0.5)) {
     recipe.features.insert(Feature::ranges);
   }
+  if (may_have && !recipe.has_trials() && Random(seed ^ 0x696e6478).chance(0.5)) {
+    recipe.features.insert(Feature::indexes);
+  }
   return recipe;
 }
 
@@ -375,6 +378,22 @@ Recipe ranges_recipe(std::uint64_t seed) {
     return recipe;
   }
   if (random.chance(0.5)) recipe.storm.change_chance = 0.25;
+  add_episodes(recipe, Episode::storm, 1);
+  return recipe;
+}
+
+Recipe indexes_recipe(std::uint64_t seed) {
+  Random random(seed ^ 0x696e6478);
+  Recipe recipe = one_site(random, seed);
+  recipe.features = {Feature::indexes};
+  recipe.episodes = {Episode::calm, Episode::stall, Episode::stall};
+  recipe.storm.seconds = 20;
+  if (seed % 8 == 5) {
+    mix_sites(recipe, random);
+    return recipe;
+  }
+  if (random.chance(0.5)) recipe.storm.change_chance = 0.25;
+  if (seed % 4 == 2) allow_damage(recipe);
   add_episodes(recipe, Episode::storm, 1);
   return recipe;
 }

@@ -12,6 +12,7 @@
 #include "tests/sim/disks/activity.h"
 #include "tests/sim/feed/activity.h"
 #include "tests/sim/files/activity.h"
+#include "tests/sim/indexes/activity.h"
 #include "tests/sim/merging/activity.h"
 #include "tests/sim/mix/episodes.h"
 #include "tests/sim/mix/records.h"
@@ -93,6 +94,8 @@ class MixRun {
         return make_merging(scene_);
       case Feature::ranges:
         return make_ranges(scene_);
+      case Feature::indexes:
+        return make_indexes(scene_);
       case Feature::autopilot: {
         auto activity = std::make_unique<AutopilotActivity>(scene_);
         autopilot_ = activity.get();

@@ -108,11 +108,11 @@ Result<void> SimNode::start() {
   auto identity = open_identity(disk_, settings_.shards, random_);
   if (!identity) return std::unexpected(identity.error());
   id_ = identity->node;
+  auto& [keys, fill] = settings_.store.encryption;
+  fill = [this](std::span<unsigned char> bytes) {
+    for (unsigned char& byte : bytes) byte = static_cast<unsigned char>(random_.next());
+  };
   if (settings_.changes_keys && random_.below(3) != 0) {
-    auto& [keys, fill] = settings_.store.encryption;
-    fill = [this](std::span<unsigned char> bytes) {
-      for (unsigned char& byte : bytes) byte = static_cast<unsigned char>(random_.next());
-    };
     // The earlier keys stay in the list, because an old copy of the disk may come back.
     fill(*keys.emplace(keys.begin()));
   }

@@ -103,6 +103,13 @@ constexpr Floor ranges_floors[] = {
     {"range removals that did not finish", 20},
     {"requests that waited for their share", 500},
 };
+constexpr Floor indexes_floors[] = {
+    {"queries judged", 1000},
+    {"pages of queries with a cursor", 500},
+    {"found records compared with gets", 500},
+    {"indexes created", 28},
+    {"indexes dropped", 3},
+};
 constexpr Floor autopilot_floors[] = {
     {"autopilot: join", 3},    {"autopilot: replace", 3},        {"autopilot: recover", 1},
     {"autopilot: reorder", 3}, {"removed nodes that return", 2}, {"runs with a dry run", 1},
@@ -135,6 +142,7 @@ constexpr Focus focuses[] = {
     {"large", large_recipe, large_floors, 6},
     {"merging", merging_recipe, merging_floors, 16},
     {"ranges", ranges_recipe, ranges_floors, 8},
+    {"indexes", indexes_recipe, indexes_floors, 8},
     {"autopilot", autopilot_recipe, autopilot_floors, 11},
     {"disks", disks_recipe, disks_floors, 20},
     {"lost-notes", lost_notes_recipe, lost_notes_floors, 2},
@@ -142,7 +150,7 @@ constexpr Focus focuses[] = {
 
 constexpr const char* mix_usage =
     "--focus NAME: all (the default), files, feed, sites, ports, backups, merging, autopilot,\n"
-    "  large, ranges, disks or lost-notes\n"
+    "  large, ranges, indexes, disks or lost-notes\n"
     "--minutes M: run fresh seeds, or those from --first on, for this time; go on after a crash\n"
     "--jobs J: with --minutes, how many seeds run at once\n";
 

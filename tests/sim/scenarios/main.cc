@@ -27,6 +27,7 @@ constexpr auto scenarios = std::to_array<NamedScenario>({
     {"flushes", flushes_scenario::run},
     {"handoff", handoff_scenario::run, "--anti-entropy"},
     {"links", links_scenario::run},
+    {"queries", queries_scenario::run, "--large"},
     {"votes", votes_scenario::run},
 });
 

@@ -1,5 +1,6 @@
 sim_scenario = executable('sim_scenario', 'main.cc', 'balance.cc',
-  'buckets.cc', 'changes.cc', 'clients.cc', 'clock.cc', 'departures.cc', 'epochs.cc', 'flushes.cc', 'handoff.cc', 'links.cc', 'votes.cc',
+  'buckets.cc', 'changes.cc', 'clients.cc', 'clock.cc', 'departures.cc', 'epochs.cc', 'flushes.cc', 'handoff.cc', 'links.cc',
+  'queries.cc', 'votes.cc',
   cpp_args: test_args, implicit_include_directories: false,
   link_with: sim_cluster_lib, dependencies: [client, node, sim_env, plant])
 
@@ -18,6 +19,7 @@ foreach name, arguments : {
   'handoff': 'handoff --seeds 30 --small 2',
   'anti-entropy': 'handoff --anti-entropy --seeds 30 --small 2',
   'links': 'links --seeds 54 --small 2',
+  'cost of queries': 'queries --seeds 2 --small 1',
   'votes': 'votes --seeds 12 --small 1',
 }
   test('sim ' + name, sim_scenario, args: arguments.split(), suite: 'sim', timeout: 600)

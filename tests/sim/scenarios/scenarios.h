@@ -37,6 +37,9 @@ int run(const SeedArguments& arguments);
 namespace links_scenario {
 int run(const SeedArguments& arguments);
 }
+namespace queries_scenario {
+int run(const SeedArguments& arguments);
+}
 namespace votes_scenario {
 int run(const SeedArguments& arguments);
 }

@@ -85,6 +85,7 @@ TEST_CASE("docs/reference/metrics.md lists the metrics of the code") {
   REQUIRE(page.contains(head));
   NodeStatus status = busy_status();
   status.view = admin_samples::status_with_sites({"east", "west"}).view;
+  admin_samples::add_city_index(status);
   status.autopilot_holds = {{"budget", "", true}};
   const FeedReport feeds[] = {
       {.bucket = "events", .readers = {{.name = "index", .lag = std::chrono::seconds(1)}}}};

@@ -113,6 +113,17 @@ inline NodeStatus status_with_sites(std::initializer_list<const char*> sites,
   return status;
 }
 
+/// Gives the first bucket the index "by_city", and returns its id.
+inline std::uint64_t add_city_index(NodeStatus& status, TermForm form = TermForm::plain) {
+  auto view = std::make_shared<RingView>(*status.view);
+  EpochContents contents = view->epoch->contents();
+  contents.buckets[0].indexes = {
+      {.id = 7, .name = "by_city", .fields = {"address.city", "age"}, .form = form}};
+  view->epoch = std::make_shared<const Epoch>(Epoch::make(std::move(contents)).value());
+  status.view = std::move(view);
+  return 7;
+}
+
 /// Sets the liveness of node `number`, as `status` shows it.
 inline void see(NodeStatus& status, std::uint64_t number, wire::Liveness liveness) {
   auto view = std::make_shared<RingView>(*status.view);

@@ -3,7 +3,7 @@ client_fakes = static_library('coterie_client_fakes', 'fake_cluster.cc', 'loopba
 test('unit client', executable('unit_client',
   'calls_test.cc', 'feed_coverage_test.cc', 'causes_test.cc', 'changes_test.cc',
   'deadline_test.cc', 'docs_test.cc', 'lock_test.cc', 'overload_test.cc',
-  'profile_test.cc', 'ranges_test.cc',
+  'profile_test.cc', 'queries_test.cc', 'ranges_test.cc',
   'results_test.cc', 'retry_test.cc', 'ring_test.cc', 'routing_test.cc', 'tool_arguments_test.cc',
   'tool_bulk_test.cc', 'tool_files_test.cc', 'tool_formats_test.cc', 'tool_moving_test.cc',
   'tool_outage_test.cc', 'tool_snapshot_keys_test.cc', 'tool_time_text_test.cc', 'waiting_test.cc',

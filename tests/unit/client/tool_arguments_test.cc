@@ -82,3 +82,24 @@ TEST_CASE("options that exclude each other are refused") {
     CHECK(std::get<int>(given) == static_cast<int>(Exit::usage));
   }
 }
+
+TEST_CASE("the values of find arrive as they were typed") {
+  using Word = client::QueryValue;
+  const auto given = parse({"find", "-b", "shop", "by_tag", "-7", "[a,b]", "--from", "-5",
+                            "--prefix=", "--key", "k", "--keys-only", "--", "-x", "get"});
+  REQUIRE(std::holds_alternative<Arguments>(given));
+  const auto& arguments = std::get<Arguments>(given);
+  CHECK(arguments.command == Command::find);
+  CHECK(arguments.query.index == "by_tag");
+  CHECK(arguments.query.equal ==
+        std::vector{Word::word("-7"), Word::word("[a,b]"), Word::word("-x"), Word::word("get")});
+  CHECK(arguments.query.from == Word::word("-5"));
+  CHECK(arguments.query.prefix == Word::word(""));
+  CHECK_FALSE(arguments.query.to.has_value());
+  CHECK(arguments.key == "k");
+  CHECK(arguments.shape == client::RangeShape::keys);
+  for (const auto& wrong : {parse({"find"}), parse({"find", "by_tag", "--key", ""}),
+                            parse({"find", "by_tag", "--count", "--limit", "3"})}) {
+    CHECK(std::holds_alternative<int>(wrong));
+  }
+}

@@ -17,7 +17,7 @@ unit_node = executable('unit_node',
   'control/orders/redis_support_test.cc',
   'control/recovery/life_marks_test.cc', 'control/recovery/restored_test.cc',
   'feed/changed_records_test.cc', 'feed/note_logs_test.cc',
-  'native/native_protocol_test.cc',
+  'native/native_protocol_test.cc', 'rest/queries_test.cc',
   'peers/paces_test.cc', 'peers/shard_calls_test.cc',
   'peers/packing_transport_test.cc', 'peers/peer_links_test.cc', 'peers/site_link_test.cc',
   'process/descriptor_watch_test.cc', 'process/recover_as_test.cc', 'process/signals_test.cc',
@@ -33,9 +33,10 @@ unit_node = executable('unit_node',
   'shard/copies/fallback_copies_test.cc', 'shard/copies/held_copies_test.cc',
   'shard/copies/local_copies_test.cc', 'shard/copies/merging_copies_test.cc',
   'shard/copies/vote_pauses_test.cc', 'shard/copies/living_page_test.cc', 'shard/shard_ranges_test.cc',
+  'shard/shard_queries_test.cc',
   'shard/shard_shares_test.cc', 'service/fair_shares_test.cc', 'service/rate_limits_test.cc',
   implicit_include_directories: false, override_options: unit_options,
-  dependencies: [unit_main, node, packing, sim_env, storage_fakes])
+  dependencies: [unit_main, node, packing, rest_formats, sim_env, storage_fakes])
 test('unit node', unit_node, suite: 'unit')
 
 # This test has threads, for the thread sanitizer.
@@ -45,6 +46,9 @@ test('unit node threads', executable('unit_node_threads', 'process/shard_thread_
 
 foreach bug : ['early fence', 'kept actor', 'unfenced replica', 'early delete']
   plants += [['unit node', bug, unit_node, '--source-file=*/copy_change_test.cc']]
+endforeach
+foreach bug : ['index weak get', 'index one owner', 'index unsure copy', 'index old release']
+  plants += [['unit node', bug, unit_node, '--source-file=*/shard_queries_test.cc']]
 endforeach
 plants += [['unit node', 'half deletes stay', unit_node, '--source-file=*/shard_ranges_test.cc']]
 plants += [['unit node', 'dead records ignored', unit_node, '--source-file=*/shard_ranges_test.cc']]

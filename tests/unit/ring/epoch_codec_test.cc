@@ -177,6 +177,30 @@ TEST_CASE("golden bytes of a size limit, and of rate limits") {
   CHECK(has_bytes("0b00", "000003fe", "810101000000"));
 }
 
+TEST_CASE("golden bytes of an index, which alone needs the format 13") {
+  EpochContents contents = first_epoch(birth_of(3))->contents();
+  contents.buckets = {{.id = BucketId{1}, .name = "shop", .max_bytes_per_second = 7}};
+  CHECK(hex_of(body_of(*Epoch::make(contents))).starts_with("0c00"));
+  contents.buckets[0].indexes = {
+      {.id = 0x0102, .name = "by", .fields = {"a", "b.c"}, .form = TermForm::hashed}};
+  const Epoch epoch = *Epoch::make(contents);
+  CHECK(decode_epoch(encode_epoch(epoch)) == epoch);
+  const Bytes body = body_of(epoch);
+  CHECK(hex_of(body).starts_with("0d00"));
+  // The index follows the rate limits, and the first partition follows the index.
+  CHECK(hex_of(body).contains("00070102010000000000000262790202016103622e630001"));
+  for (const std::size_t place : {std::size_t{0}, body.find("\2by") + 3}) {
+    Bytes newer = body;
+    ++newer[place];  // the format, or the form of the terms
+    CHECK(decode_epoch(sealed(newer)).error().code == ErrorCode::unsupported_version);
+  }
+  for (std::size_t bit = 0; bit < body.size() * 8; ++bit) {
+    Bytes flipped = body;
+    flipped[bit / 8] = static_cast<char>(flipped[bit / 8] ^ (1 << (bit % 8)));
+    REQUIRE(refused_or_canonical(sealed(flipped)));
+  }
+}
+
 TEST_CASE("golden bytes of the autopilot and of a tilt") {
   using namespace std::chrono_literals;
   EpochContents contents = first_epoch(birth_of(3))->contents();

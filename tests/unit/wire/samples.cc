@@ -242,6 +242,39 @@ void add_ranges(std::vector<SampleFrame>& out) {
   out.push_back({"remove_range_reply", encode(progress, envelope)});
 }
 
+void add_indexes(std::vector<SampleFrame>& out) {
+  const Find find{.bucket = BucketId{5},
+                  .index = "by_customer",
+                  .equal = {{TermType::number, "-1.5"}, {TermType::truth, "true"}},
+                  .from = QueryValue{TermType::text, ""},
+                  .to = QueryValue{TermType::word, "2028"},
+                  .prefix = QueryValue{TermType::text, "20"},
+                  .partition_key = "user",
+                  .cursor = "a cursor",
+                  .limit_records = 20,
+                  .r = Quorum{2},
+                  .descends = true,
+                  .shape = RangeShape::keys};
+  out.push_back({"find", encode(find, envelope)});
+  const ScanEntry entry{
+      .partition_key = "user", .sort_key = "inbox", .context = "seen", .siblings = two_siblings()};
+  const FindReply page{.entries = {entry}, .cursor = "a cursor", .count = 3};
+  out.push_back({"find_reply", encode(page, envelope)});
+  const IndexScan scan{.bucket = BucketId{5},
+                       .index = 6,
+                       .epoch_hash = 7,
+                       .ranges = {{.from = "ann", .to = "ano", .term_bytes = 3}},
+                       .limit_records = 20,
+                       .descends = true,
+                       .has_token = true,
+                       .token = 8};
+  out.push_back({"index_scan", encode(scan, envelope)});
+  const IndexScanReply found{.entries = {{.position = "ann1", .key = stored_key}},
+                             .next = "ann2",
+                             .configurations = {4, 0, 9}};
+  out.push_back({"index_scan_reply", encode(found, envelope)});
+}
+
 void add_log_ins(std::vector<SampleFrame>& out) {
   out.push_back({"log_in", encode(LogIn{.user = "shop", .password = "a sample"}, envelope)});
   out.push_back({"log_in_reply", encode(LogInReply{}, envelope)});
@@ -573,6 +606,7 @@ std::vector<SampleFrame> sample_frames() {
   add_replica(out);
   add_log_ins(out);
   add_ranges(out);
+  add_indexes(out);
   add_feeds(out);
   add_snapshots(out);
   add_broadcasts(out);

@@ -30,6 +30,12 @@ class NoMesh final : public Mesh {
     answered.emplace_back(client, std::move(answer));
   }
   void seek_epoch(NodeId from) override { sought.push_back(from); }
+  bool run_on(ShardIndex /*to*/, std::function<void(ShardCalls&)> task) override {
+    if (takes_tasks) tasks.push_back(std::move(task));
+    return takes_tasks;
+  }
+  bool takes_tasks = false;  ///< a test that sets this must run the tasks itself
+  std::vector<std::function<void(ShardCalls&)>> tasks;
   std::vector<NodeId> sought;
   std::vector<PassedRequest> passed;
   std::vector<std::pair<coordinator::ClientHandle, service::Answer>> answered;

@@ -1,0 +1,17 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "client/admin_tool/session.h"
+
+/// The parts of the command `index` that tests and `restore` use.
+namespace coterie::admin_tool {
+
+/// Formats a /v1/indexes document. The result is not well if an index is blocked. Errors: corrupt.
+[[nodiscard]] Result<Rendered> indexes_view(const std::string& document, bool use_color);
+
+/// Prints a warning for each blocked index of these buckets.
+void warn_of_blocked_indexes(const Options& options, const std::vector<std::string>& buckets);
+
+}  // namespace coterie::admin_tool

@@ -1,0 +1,55 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "base/error.h"
+#include "base/wire/messages_indexes.h"
+#include "node/index/json_fields.h"
+#include "node/index/terms.h"
+
+namespace coterie::index {
+
+/// A range of encoded values, terms or positions. It includes `from`, but not `to`.
+struct Interval {
+  Bytes from;
+  Bytes to;
+
+  auto operator<=>(const Interval&) const = default;
+};
+
+/// What a query demands of each field of an index.
+class Conditions {
+ public:
+  /// Errors: invalid_argument, which names the field or the value that is wrong.
+  [[nodiscard]] static Result<Conditions> of(const wire::Find& find, const Bucket& bucket,
+                                             const Index& index, JsonFields& json);
+
+  /// Returns the whole term with which these values first match in the query's order, or nullopt
+  /// if they do not match. `entry_bytes` gets the length of the part that an entry holds.
+  [[nodiscard]] std::optional<Bytes> first_match(const FieldValues& values,
+                                                 std::size_t& entry_bytes) const;
+  /// Returns the ranges of positions in which all matches lie. They ascend, and do not overlap.
+  [[nodiscard]] std::vector<Interval> entry_ranges() const;
+  /// Returns true if each of these ranges has the entries of exactly one term, which is its `from`.
+  [[nodiscard]] bool names_entry_terms() const { return equal_fields_ >= entry_fields_; }
+  /// Returns true if the query gives an equal value for each field.
+  [[nodiscard]] bool names_terms() const { return equal_fields_ == fields_; }
+  /// Returns true if the terms of the entries that have this term may differ.
+  [[nodiscard]] bool is_cut(BytesView entry_term) const {
+    return entry_fields_ < fields_ || entry_term.size() == limits::index_entry_term_bytes;
+  }
+  [[nodiscard]] std::uint64_t hash(std::uint64_t seed) const;
+
+ private:
+  /// For each of the first fields, the values that it may have. The intervals ascend.
+  std::vector<std::vector<Interval>> allowed_;
+  std::size_t fields_ = 0;
+  std::size_t entry_fields_ = 0;
+  std::size_t equal_fields_ = 0;
+  bool descends_ = false;
+};
+
+}  // namespace coterie::index

@@ -1,0 +1,71 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "node/index/status.h"
+#include "node/index/term_reader.h"
+#include "storage/records/key.h"
+
+/// The stored form of indexes (docs/reference/storage-formats.md, Indexes). Entries lie in
+/// Space::hints, because their values are encrypted there, and no copy is damaged by their loss.
+namespace coterie::index {
+
+/// The parts of an index. These bytes are stored on disk.
+enum class Section : char {
+  entries = 'e',  ///< term | tail -> the record's key
+  secret = 'k',   ///< the key of the terms' hashes
+  lists = 'l',    ///< stored key -> the terms of a large record
+  wide = 'w',     ///< tail -> the key of a record that each query must read
+};
+
+/// Returns the range of all keys of an index.
+[[nodiscard]] KeyRange keys_of(std::uint64_t index);
+/// Returns the bytes with which the keys of a section begin.
+[[nodiscard]] Bytes prefix_of(std::uint64_t index, Section section);
+inline constexpr std::size_t prefix_bytes = 10;
+
+/// Returns the value of a record's entries.
+[[nodiscard]] BytesView entry_value_of(BytesView stored_key);
+/// Returns the stored key that an entry names, or nullopt if the entry is damaged.
+[[nodiscard]] std::optional<Bytes> key_in_entry(BytesView key, BytesView value, BucketId bucket);
+
+/// `version` is the record's leaf_hash(). The list is valid only for this version.
+[[nodiscard]] Bytes encode_term_list(const Terms& terms, std::uint64_t version);
+[[nodiscard]] std::optional<Terms> decode_term_list(BytesView value, std::uint64_t version);
+
+[[nodiscard]] Bytes encode_secret(BytesView secret, std::uint64_t index);
+[[nodiscard]] std::optional<Bytes> decode_secret(BytesView value, std::uint64_t index);
+
+/// What a shard does for an index in the background. The numeric values are stored on disk.
+enum class Phase : std::uint8_t {
+  erasing = 0,   ///< erases all keys of the index, before a build or after a drop
+  building = 1,  ///< writes the entries of all records
+  // In the other phases, the index answers queries.
+  ready = 2,
+  rewriting = 3,  ///< a scrub writes all entries again, in case that one is missing
+  weeding = 4,    ///< a scrub erases the entries that no record has
+};
+
+/// The stored state of one index on one shard. It lies in Space::meta.
+struct Progress {
+  std::uint64_t id = 0;
+  BucketId bucket;
+  std::string name;  ///< of the bucket and the index, for messages
+  bool is_dropped = false;
+  Phase phase = Phase::erasing;
+  Bytes next_key = {};  ///< where the phase goes on
+  Counts counts = {};
+  Counts passed = {};  ///< of the records below `next_key`, while building or rewriting
+
+  bool operator==(const Progress&) const = default;
+};
+
+[[nodiscard]] KeyRange progress_keys();
+[[nodiscard]] Bytes progress_key(std::uint64_t index);
+[[nodiscard]] Bytes encode_progress(const Progress& progress);
+/// If the value is damaged or has a newer format, the result has the phase `erasing`.
+[[nodiscard]] Progress decode_progress(BytesView key, BytesView value);
+
+}  // namespace coterie::index

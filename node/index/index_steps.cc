@@ -1,0 +1,235 @@
+#include "node/index/index_steps.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "storage/counts/shard_counts.h"
+#include "storage/records/record.h"
+
+namespace coterie::index {
+namespace {
+
+/// Comparing an entry with one term takes about as long as reading this many bytes of a record.
+constexpr std::size_t term_cost_bytes = 256;
+
+/// Returns true if the record exists, and has a large list of terms.
+bool has_long_list(const Store& store, const KeptIndex& index, BytesView key) {
+  if (key.empty()) return false;
+  const auto list = store.read(Space::hints, index.list_key(key));
+  if (!list || list->value.value_or("").size() < limits::large_value_bytes) return false;
+  const auto record = store.read_outline(key);
+  return record && record->value;
+}
+
+bool reads_records(Phase phase) {
+  return phase == Phase::building || phase == Phase::rewriting;
+}
+
+Section section_of(BytesView key) {
+  return Section{key.size() < prefix_bytes ? '\0' : key[prefix_bytes - 1]};
+}
+
+}  // namespace
+
+/// Drops go first, because a build may need their space. Scrubs go last.
+KeptIndex* IndexSteps::next_index() const {
+  const auto urgency = [](const KeptIndex& index) {
+    return index.is_built() ? 0 : index.progress.is_dropped ? 2 : 1;
+  };
+  KeptIndex* next = nullptr;
+  for (auto& [id, index] : parts_.indexes.kept()) {
+    if (index.progress.phase == Phase::ready) continue;
+    if (next == nullptr || urgency(index) > urgency(*next)) next = &index;
+  }
+  return next;
+}
+
+Wanted IndexSteps::range_of_step(const KeptIndex& index) const {
+  const Progress& progress = index.progress;
+  if (!reads_records(progress.phase)) {
+    const bool is_erasing = progress.phase == Phase::erasing;
+    KeyRange keys = keys_of(progress.id);
+    return {.space = Space::hints,
+            .key = std::max(keys.from, progress.next_key),
+            .to = std::move(keys.to),
+            .records = (is_erasing ? limits::batch_writes : limits::index_step_records) + 1,
+            .detail = is_erasing ? Detail::key : Detail::whole};
+  }
+  // Skip the partitions in which the bucket has no values. Expired values still count there.
+  const ShardCounts* counts = parts_.store.counts();
+  const auto is_barren = [&](PartitionId partition) {
+    return counts != nullptr && counts->is_counted(partition) &&
+           std::ranges::count(counts->rows(partition), progress.bucket,
+                              &ShardCounts::Row::bucket) == 0;
+  };
+  PartitionId first = partition_of_key(progress.next_key, partitions_);
+  while (first.value + 1 < partitions_ && is_barren(first)) ++first.value;
+  return {.key = std::max(range_of(first, partitions_).from, progress.next_key),
+          .records = limits::index_step_records + 1,
+          .detail = Detail::outline};
+}
+
+Result<IndexSteps::Batch> IndexSteps::read_batch(const KeptIndex& index) const {
+  const Wanted range = range_of_step(index);
+  const Progress& progress = index.progress;
+  Batch out;
+  std::size_t seen = 0;
+  const auto visit = [&](BytesView key, BytesView value) {
+    if (++seen == range.records) {
+      out.next_key = key;
+      return false;
+    }
+    if (reads_records(progress.phase) && bucket_of_key(key) != progress.bucket) return true;
+    if (progress.phase == Phase::weeding) {
+      if (section_of(key) == Section::secret) return true;
+      out.records.push_back(section_of(key) == Section::lists
+                                ? Bytes(key.substr(prefix_bytes))
+                                : key_in_entry(key, value, progress.bucket).value_or(""));
+    }
+    out.keys.emplace_back(key);
+    return true;
+  };
+  const auto done = parts_.store.skim(range.detail, range.space, range.key, range.to, visit);
+  if (!done) return std::unexpected(done.error());
+  return out;
+}
+
+std::vector<Wanted> IndexSteps::wanted_range() {
+  const KeptIndex* index = next_index();
+  if (index == nullptr) return {};
+  return {range_of_step(*index)};
+}
+
+std::vector<Wanted> IndexSteps::wanted_records() {
+  const KeptIndex* index = next_index();
+  std::vector<Wanted> out;
+  if (index == nullptr || index->progress.phase == Phase::erasing) return out;
+  auto batch = read_batch(*index);
+  if (!batch) return out;
+  for (Bytes& key : index->progress.phase == Phase::weeding ? batch->records : batch->keys) {
+    if (!key.empty()) out.push_back({.key = std::move(key)});
+  }
+  return out;
+}
+
+/// Reads a record, and returns its terms. Sets `listed_version` if the record is large.
+Result<Terms> IndexSteps::terms_of(const KeptIndex& index, BytesView key,
+                                   std::optional<std::uint64_t>& listed_version) {
+  const auto stored = parts_.store.read(Space::records, key);
+  if (!stored) return std::unexpected(stored.error());
+  if (!stored->value) return Terms();
+  const auto record = decode_record(key, *stored->value);
+  if (!record) {
+    // Until the record is repaired, this copy must not tell a query that it has no match.
+    parts_.on_damage(key);
+    return Terms{.all = {Bytes()}, .has_value = true};
+  }
+  if (stored->value->size() >= limits::large_value_bytes) {
+    listed_version = leaf_hash(key, digest(*record));
+  }
+  const std::array definitions = {index.definition};
+  bytes_read_ += stored->value->size();
+  return std::move(parts_.indexes.reader().terms_of(*record, *index.bucket, definitions).front());
+}
+
+Result<void> IndexSteps::write_entries(KeptIndex& index, Batch& batch, std::vector<Write>& out) {
+  for (const Bytes& key : batch.keys) {
+    if (out.size() >= limits::index_step_entries || bytes_read_ >= limits::scan_page_bytes) {
+      batch.next_key = key;
+      break;
+    }
+    std::optional<std::uint64_t> version;
+    const auto terms = terms_of(index, key, version);
+    if (!terms) return std::unexpected(terms.error());
+    add_entry_writes(index, {key, {}, *terms, version.has_value(), version.value_or(0)}, out);
+    index.progress.passed += index.counts_of(key, *terms);
+  }
+  return {};
+}
+
+Result<void> IndexSteps::weed(const KeptIndex& index, Batch& batch, std::vector<Write>& out) {
+  for (std::size_t i = 0; i < batch.keys.size(); ++i) {
+    const Bytes& key = batch.keys[i];
+    const Bytes& record = batch.records[i];
+    if (bytes_read_ >= limits::scan_page_bytes) {
+      batch.next_key = key;
+      break;
+    }
+    // Parsing a record with very many terms for each of them would take too long.
+    if (section_of(key) == Section::entries && has_long_list(parts_.store, index, record)) {
+      bytes_read_ += limits::large_value_bytes;
+      continue;
+    }
+    std::optional<std::uint64_t> version;
+    const auto terms = record.empty() ? Terms() : terms_of(index, record, version);
+    if (!terms) return std::unexpected(terms.error());
+    bytes_read_ += terms->all.size() * term_cost_bytes;
+    const Bytes tail = record.empty() ? Bytes() : tail_of(record);
+    const auto is_this = [&](const Bytes& term) { return index.entry_key(term, tail) == key; };
+    const bool is_needed = section_of(key) == Section::lists
+                               ? version.has_value()
+                               : std::ranges::any_of(terms->all, is_this);
+    // Keep the entries of a damaged record, because a later read of it may succeed.
+    if (!is_needed && !terms->is_wide()) out.push_back({.space = Space::hints, .key = key});
+  }
+  return {};
+}
+
+void IndexSteps::end_phase(KeptIndex& index, std::vector<Write>& out) const {
+  Progress& progress = index.progress;
+  if (reads_records(progress.phase)) progress.counts = progress.passed;
+  progress.passed = {};
+  if (progress.phase != Phase::erasing) {
+    progress.phase = progress.phase == Phase::rewriting ? Phase::weeding : Phase::ready;
+    return;
+  }
+  if (progress.is_dropped) return;
+  progress.phase = Phase::building;
+  index.secret.clear();
+  if (index.definition->form != TermForm::hashed) return;
+  std::array<unsigned char, secret_bytes> secret{};
+  parts_.fill(secret);
+  index.secret.assign(secret.begin(), secret.end());
+  // The batch may also erase the old secret, and must not name a key twice.
+  const Bytes key = prefix_of(progress.id, Section::secret);
+  std::erase_if(out, [&key](const Write& write) { return write.key == key; });
+  out.push_back(
+      {.space = Space::hints, .key = key, .value = encode_secret(index.secret, progress.id)});
+}
+
+Result<void> IndexSteps::step() {
+  KeptIndex* index = next_index();
+  if (index == nullptr) return {};
+  auto batch = read_batch(*index);
+  if (!batch) return std::unexpected(batch.error());
+  KeptIndex next = *index;
+  const Phase phase = next.progress.phase;
+  std::vector<Write> writes;
+  Result<void> done;
+  bytes_read_ = 0;
+  if (phase == Phase::erasing) {
+    for (Bytes& key : batch->keys) writes.push_back({.space = Space::hints, .key = std::move(key)});
+  } else {
+    done = reads_records(phase) ? write_entries(next, *batch, writes) : weed(next, *batch, writes);
+  }
+  if (!done) return done;
+  next.progress.next_key = batch->next_key;
+  if (batch->next_key.empty()) end_phase(next, writes);
+  const bool is_gone = batch->next_key.empty() && next.progress.is_dropped;
+  writes.push_back(next.progress_write());
+  if (is_gone) writes.back().value.reset();
+  if (auto stored = parts_.store.append(writes); !stored) return std::unexpected(stored.error());
+  next.is_unsaved = false;
+  *index = next;
+  if (phase == Phase::building && next.is_built()) {
+    parts_.tell("has built the index " + next.progress.name);
+  }
+  if (is_gone) {
+    parts_.tell("has erased the index " + next.progress.name);
+    parts_.indexes.kept().erase(next.progress.id);
+  }
+  return {};
+}
+
+}  // namespace coterie::index

@@ -1,0 +1,287 @@
+#include "node/index/indexes.h"
+
+#include <algorithm>
+#include <cmath>
+#include <string>
+#include <utility>
+
+#include "base/codec.h"
+#include "base/planted.h"
+#include "storage/records/record.h"
+
+namespace coterie::index {
+namespace {
+
+/// A query that meets a build tells its client to wait this long.
+constexpr std::uint32_t build_retry_ms = 1000;
+
+/// Tokens are spread evenly, so the next key says how far a build has come.
+double progress_of(const KeptIndex& index) {
+  if (index.progress.phase != Phase::building) return index.is_built() ? 1 : 0;
+  const Bytes token = index.progress.next_key + Bytes(sizeof(std::uint64_t), '\0');
+  return std::ldexp(static_cast<double>(ByteReader(token).u64_sorted()), -64);
+}
+
+Counts difference(const Counts& after, const Counts& before) {
+  return {.entries = after.entries - before.entries,
+          .bytes = after.bytes - before.bytes,
+          .missing = after.missing - before.missing,
+          .wide = after.wide - before.wide};
+}
+
+}  // namespace
+
+void add_entry_writes(const KeptIndex& index, const EntryChange& change, std::vector<Write>& out) {
+  if (change.before.all != change.after.all) {
+    const Bytes tail = tail_of(change.key);
+    for (const Bytes& term : change.before.all) {
+      if (std::ranges::binary_search(change.after.all, term)) continue;
+      out.push_back({.space = Space::hints, .key = index.entry_key(term, tail)});
+    }
+    for (const Bytes& term : change.after.all) {
+      if (std::ranges::binary_search(change.before.all, term)) continue;
+      out.push_back({.space = Space::hints,
+                     .key = index.entry_key(term, tail),
+                     .value = Bytes(entry_value_of(change.key))});
+    }
+  }
+  if (!change.needs_list) return;
+  out.push_back({.space = Space::hints,
+                 .key = index.list_key(change.key),
+                 .value = encode_term_list(change.after, change.version)});
+}
+
+/// Finds the indexes of the last run. An index that may lack entries is built anew.
+void Indexes::load() {
+  const StoreStatus store = store_.status();
+  encrypts_ = store.encryption != Encryption::off;
+  // If a part of the log was lost, entries may be missing that a newer version of a record needs.
+  bool has_loss = std::ranges::any_of(
+      store.damaged, [this](PartitionId partition) { return epoch_->holds(self_, partition); });
+  const auto take_loss = [&has_loss](BytesView /*key*/, BytesView /*value*/) {
+    has_loss = true;
+    return false;
+  };
+  const auto take = [this](BytesView key, BytesView value) {
+    Progress progress = decode_progress(key, value);
+    kept_[progress.id].progress = std::move(progress);
+    return true;
+  };
+  const KeyRange keys = progress_keys();
+  if (!store_.scan(Space::meta, lost_hints_key, end_of_prefix(lost_hints_key), take_loss) ||
+      !store_.scan(Space::meta, keys.from, keys.to, take)) {
+    has_loss = true;
+  }
+  if (!has_loss || is_planted("index ignores loss")) return;
+  for (auto& [id, index] : kept_) index.begin_erasing();
+}
+
+void Indexes::adopt(const Bucket& bucket, const Index& definition) {
+  KeptIndex& index = kept_[definition.id];
+  index.bucket = &bucket;
+  index.definition = &definition;
+  of_buckets_[bucket.id].push_back(&index);
+  const Progress before = index.progress;
+  index.progress.id = definition.id;
+  index.progress.bucket = bucket.id;
+  index.progress.name = definition.name + " of the bucket " + bucket.name;
+  index.progress.is_dropped = false;
+  index.is_unsaved = index.is_unsaved || index.progress != before;
+  if (definition.form != TermForm::hashed || !index.secret.empty() ||
+      index.progress.phase == Phase::erasing) {
+    return;
+  }
+  const auto stored = store_.get(Space::hints, prefix_of(definition.id, Section::secret));
+  if (stored && *stored) index.secret = decode_secret(**stored, definition.id).value_or("");
+  if (index.secret.size() != secret_bytes) index.begin_erasing();
+}
+
+void Indexes::set_epoch(std::shared_ptr<const Epoch> epoch) {
+  const bool is_first = std::exchange(epoch_, std::move(epoch)) == nullptr;
+  if (is_first) load();
+  of_buckets_.clear();
+  for (auto& [id, index] : kept_) {
+    index.bucket = nullptr;
+    index.definition = nullptr;
+  }
+  for (const Bucket& bucket : epoch_->buckets()) {
+    for (const Index& definition : bucket.indexes) {
+      if (!is_blocked(definition)) adopt(bucket, definition);
+    }
+  }
+  for (auto& [id, index] : kept_) {
+    if (index.definition != nullptr) continue;
+    if (!std::exchange(index.progress.is_dropped, true)) index.begin_erasing();
+  }
+  // Record in the log that an index is no longer updated. This must happen before the next write.
+  save();
+  if (!kept_.empty() && on_work_) on_work_();
+}
+
+Result<void> Indexes::check_value(BytesView key, BytesView value) {
+  const Bucket* bucket = epoch_->bucket(bucket_of_key(key));
+  if (bucket == nullptr || bucket->indexes.empty()) return {};
+  return reader_.check_value(value, *bucket);
+}
+
+void Indexes::draft(std::span<const Write> writes, std::vector<Write>& out) {
+  drafted_.clear();
+  const std::size_t first = out.size();
+  for (const Write& write : writes) {
+    if (write.space != Space::records) continue;
+    const auto found = of_buckets_.find(bucket_of_key(write.key));
+    if (found == of_buckets_.end()) continue;
+    following_.clear();
+    definitions_.clear();
+    for (KeptIndex* index : found->second) {
+      if (!index->follows_writes()) continue;
+      following_.push_back(index);
+      definitions_.push_back(index->definition);
+    }
+    const bool is_left_to_scrub = !write.value && out.size() > limits::index_erasures_a_batch;
+    if (!following_.empty() && !is_left_to_scrub) draft(write, following_, out);
+  }
+  // If the store accepts a record, it must also accept its entries, even when it is nearly full.
+  for (Write& write : std::span(out).subspan(first)) write.frees_room = true;
+}
+
+/// Returns the terms for which the old record has entries. If they are unknown, they count as none:
+/// all new entries are then written, and the old ones stay until the next scrub.
+std::vector<Terms> Indexes::terms_before(const Write& write, std::span<KeptIndex* const> indexes,
+                                         bool& has_lists) {
+  has_lists = write.replaces_damaged;
+  std::vector<Terms> out(indexes.size());
+  if (write.old_leaf_hash == 0 || write.replaces_damaged) return out;
+  const auto stored = store_.read_outline(write.key);
+  if (!stored || !stored->value) return out;
+  has_lists = stored->is_outline || stored->value->size() >= limits::large_value_bytes;
+  if (!has_lists) {
+    const auto record = decode_record(write.key, *stored->value);
+    return record ? reader_.terms_of(*record, *indexes[0]->bucket, definitions_) : out;
+  }
+  for (std::size_t i = 0; i < indexes.size(); ++i) {
+    const auto list = store_.read(Space::hints, indexes[i]->list_key(write.key));
+    if (!list || !list->value) continue;
+    out[i] = decode_term_list(*list->value, write.old_leaf_hash).value_or(Terms());
+  }
+  return out;
+}
+
+void Indexes::draft(const Write& write, std::span<KeptIndex* const> indexes,
+                    std::vector<Write>& out) {
+  bool had_lists = false;
+  const std::vector<Terms> before = terms_before(write, indexes, had_lists);
+  const auto record = write.value ? decode_checked_record(*write.value) : Record();
+  const std::vector<Terms> after =
+      record ? reader_.terms_of(*record, *indexes[0]->bucket, definitions_)
+             : std::vector<Terms>(indexes.size(), {.all = {Bytes()}, .has_value = true});
+  const bool is_large = write.value && write.value->size() >= limits::large_value_bytes;
+  for (std::size_t i = 0; i < indexes.size(); ++i) {
+    KeptIndex& index = *indexes[i];
+    if (write.replaces_damaged && !after[i].is_wide()) {
+      out.push_back({.space = Space::hints, .key = index.entry_key({}, tail_of(write.key))});
+    }
+    if (had_lists && !is_large) {
+      out.push_back({.space = Space::hints, .key = index.list_key(write.key)});
+    }
+    add_entry_writes(index, {write.key, before[i], after[i], is_large, write.new_leaf_hash}, out);
+    const Counts change =
+        difference(index.counts_of(write.key, after[i]), index.counts_of(write.key, before[i]));
+    if (change != Counts())
+      drafted_.push_back({&index, change, write.key < index.progress.next_key});
+  }
+}
+
+void Indexes::confirm() {
+  for (const auto& [index, change, is_passed] : drafted_) {
+    index->progress.counts += change;
+    if (is_passed) index->progress.passed += change;
+    note_unsaved(*index);
+  }
+  drafted_.clear();
+}
+
+void Indexes::note_unsaved(KeptIndex& index) {
+  if (!std::exchange(index.is_unsaved, true) && on_work_) on_work_();
+}
+
+Result<void> Indexes::read(const wire::IndexScan& scan, KeptIndex::Page& out) {
+  const auto node = [this] { return "node " + short_name(self_); };
+  const auto found = kept_.find(scan.index);
+  if (found == kept_.end() || found->second.definition == nullptr) {
+    const Bucket* bucket = epoch_->bucket(scan.bucket);
+    if (bucket == nullptr || std::ranges::count(bucket->indexes, scan.index, &Index::id) == 0) {
+      return fail(ErrorCode::unavailable, node() + " does not know the index");
+    }
+    return fail(ErrorCode::refused,
+                node() +
+                    " encrypts its data, and this index would show its terms on the disk; "
+                    "create it again with --plain-terms, or drop it and use --equal-only");
+  }
+  KeptIndex& index = found->second;
+  if (index.is_built() || is_planted("index unbuilt copy")) {
+    auto done = index.read(store_, scan, out);
+    if (!out.has_met_damage || is_planted("index ignores loss")) return done;
+    index.begin_erasing();
+    save();
+    if (on_work_) on_work_();
+  }
+  const auto percent = static_cast<int>(100 * progress_of(index));
+  return std::unexpected(
+      Error{.code = ErrorCode::unavailable,
+            .message = "the index " + index.definition->name + " is still being built; " + node() +
+                       " is at " + std::to_string(percent) + " %. See: cluster-admin index list",
+            .retry_after_ms = build_retry_ms});
+}
+
+std::vector<Wanted> Indexes::wanted_by(const wire::IndexScan& scan) const {
+  const auto found = kept_.find(scan.index);
+  if (found == kept_.end() || !found->second.is_built()) return {};
+  return found->second.wanted_by(scan);
+}
+
+void Indexes::begin_scrub() {
+  for (auto& [id, index] : kept_) {
+    if (!index.is_built()) continue;
+    index.progress.phase = Phase::rewriting;
+    index.progress.next_key.clear();
+    index.progress.passed = {};
+    index.is_unsaved = true;
+  }
+  if (!kept_.empty() && on_work_) on_work_();
+}
+
+bool Indexes::save() {
+  std::vector<Write> writes;
+  for (const auto& [id, index] : kept_) {
+    if (index.is_unsaved) writes.push_back(index.progress_write());
+  }
+  if (!writes.empty() && !store_.append(writes)) return false;
+  for (auto& [id, index] : kept_) index.is_unsaved = false;
+  return true;
+}
+
+std::vector<Status> Indexes::status() const {
+  std::vector<Status> out;
+  for (const auto& [id, index] : kept_) {
+    using enum Status::State;
+    const Progress& progress = index.progress;
+    const Status::State state = index.is_built() ? ready : building;
+    out.push_back({.bucket = progress.bucket,
+                   .id = id,
+                   .state = progress.is_dropped ? dropping : state,
+                   .progress = progress_of(index),
+                   .counts = index.is_built() ? progress.counts : progress.passed});
+  }
+  if (!encrypts_) return out;
+  for (const Bucket& bucket : epoch_->buckets()) {
+    for (const Index& definition : bucket.indexes) {
+      if (!is_blocked(definition)) continue;
+      std::erase_if(out, [&](const Status& each) { return each.id == definition.id; });
+      out.push_back({.bucket = bucket.id, .id = definition.id, .state = Status::State::blocked});
+    }
+  }
+  return out;
+}
+
+}  // namespace coterie::index

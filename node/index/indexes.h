@@ -1,0 +1,96 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <span>
+#include <vector>
+
+#include "node/index/kept_index.h"
+#include "node/index/term_reader.h"
+#include "ring/epoch.h"
+#include "storage/store.h"
+
+namespace coterie::index {
+
+/// The indexes of one shard. This class makes the entries that go with each write of a record.
+/// index_steps.h builds and erases indexes. Used by one thread.
+class Indexes {
+ public:
+  Indexes(Store& store, NodeId self) : store_(store), self_(self) {}
+
+  /// Begins and drops indexes. Call this before a record is written under the epoch. The first call
+  /// must come before anything erases the store's `lost_hints_key`.
+  void set_epoch(std::shared_ptr<const Epoch> epoch);
+  /// Sets the handler that is called when an index has work to do, or counts to save.
+  void set_work_handler(std::function<void()> handler) { on_work_ = std::move(handler); }
+  [[nodiscard]] bool is_idle() const { return kept_.empty(); }
+
+  /// Checks the value of a client's put. Errors: too_large.
+  [[nodiscard]] Result<void> check_value(BytesView key, BytesView value);
+  /// Adds the changes of entries that go with these writes to `out`. Append all in one batch.
+  void draft(std::span<const Write> writes, std::vector<Write>& out);
+  /// Call this when the store has accepted the last draft.
+  void confirm();
+
+  /// Answers a coordinator. Errors: those of KeptIndex::read(); unavailable if this node does not
+  /// know the index yet, or has not built it; refused if the index is blocked.
+  [[nodiscard]] Result<void> read(const wire::IndexScan& scan, KeptIndex::Page& out);
+  [[nodiscard]] std::vector<Wanted> wanted_by(const wire::IndexScan& scan) const;
+
+  /// Has the entries of each built index compared with the records.
+  void begin_scrub();
+  /// Stores the progress and the counts that have changed. Returns false if the store refuses.
+  bool save();
+  [[nodiscard]] std::vector<Status> status() const;
+
+  /// Returns the indexes by their ids.
+  [[nodiscard]] std::map<std::uint64_t, KeptIndex>& kept() { return kept_; }
+  [[nodiscard]] TermReader& reader() { return reader_; }
+
+ private:
+  struct Drafted {
+    KeptIndex* index = nullptr;
+    Counts change;
+    bool is_passed = false;  // the running build or scrub has passed the record
+  };
+
+  void load();
+  void adopt(const Bucket& bucket, const Index& definition);
+  [[nodiscard]] bool is_blocked(const Index& definition) const {
+    return encrypts_ && definition.form == TermForm::plain;
+  }
+  void draft(const Write& write, std::span<KeptIndex* const> indexes, std::vector<Write>& out);
+  [[nodiscard]] std::vector<Terms> terms_before(const Write& write,
+                                                std::span<KeptIndex* const> indexes,
+                                                bool& has_lists);
+  void note_unsaved(KeptIndex& index);
+
+  Store& store_;
+  NodeId self_;
+  std::shared_ptr<const Epoch> epoch_;
+  bool encrypts_ = false;
+  std::map<std::uint64_t, KeptIndex> kept_;
+  /// The indexes that are not dropped, by their buckets.
+  std::map<BucketId, std::vector<KeptIndex*>> of_buckets_;
+  TermReader reader_;
+  std::vector<Drafted> drafted_;
+  // These two are members, so that draft() reuses their buffers.
+  std::vector<KeptIndex*> following_;
+  std::vector<const Index*> definitions_;
+  std::function<void()> on_work_;
+};
+
+/// How the terms of one record change in one index.
+struct EntryChange {
+  BytesView key;
+  const Terms& before;
+  const Terms& after;
+  bool needs_list = false;    ///< true for a large record
+  std::uint64_t version = 0;  ///< the leaf_hash() of the new record
+};
+/// Adds the writes that make the change to `out`.
+void add_entry_writes(const KeptIndex& index, const EntryChange& change, std::vector<Write>& out);
+
+}  // namespace coterie::index

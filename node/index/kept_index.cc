@@ -1,0 +1,172 @@
+#include "node/index/kept_index.h"
+
+#include <sodium.h>
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "base/codec.h"
+#include "base/planted.h"
+
+namespace coterie::index {
+namespace {
+
+constexpr std::size_t hashed_term_bytes = crypto_shorthash_siphashx24_BYTES;
+static_assert(secret_bytes == crypto_shorthash_siphashx24_KEYBYTES);
+
+/// Returns the bytes with which the keys of a term's entries begin.
+Bytes stored_prefix(const KeptIndex& index, BytesView term) {
+  Bytes out = prefix_of(index.progress.id, Section::entries);
+  out.reserve(prefix_bytes + std::max(term.size(), hashed_term_bytes) + limits::index_tail_bytes);
+  if (index.secret.empty()) return std::move(out.append(term));
+  out.resize(prefix_bytes + hashed_term_bytes);
+  crypto_shorthash_siphashx24(reinterpret_cast<unsigned char*>(&out[prefix_bytes]),
+                              reinterpret_cast<const unsigned char*>(term.data()), term.size(),
+                              reinterpret_cast<const unsigned char*>(index.secret.data()));
+  return out;
+}
+
+/// A range of positions as the store has it.
+struct StoredRange {
+  BytesView term;  // to get a position, replace the first `head_bytes` of a key with this
+  std::size_t head_bytes = 0;
+  KeyRange keys;
+};
+
+StoredRange stored_range(const KeptIndex& index, const wire::IndexScan& scan,
+                         const wire::IndexRange& range) {
+  const BytesView term = range.from.substr(0, range.term_bytes);
+  const Bytes head = stored_prefix(index, term);
+  KeyRange keys{.from = head + Bytes(range.from.substr(term.size())),
+                .to = range.to.starts_with(term) ? head + Bytes(range.to.substr(term.size()))
+                                                 : end_of_prefix(head)};
+  if (scan.has_token && !term.empty()) {
+    Bytes of_token = head;
+    ByteWriter(of_token).u64_sorted(scan.token);
+    keys = {std::max(keys.from, of_token), std::min(keys.to, end_of_prefix(of_token))};
+  }
+  return {.term = term, .head_bytes = head.size(), .keys = std::move(keys)};
+}
+
+KeyRange wide_keys(const KeptIndex& index, const wire::IndexScan& scan) {
+  Bytes head = prefix_of(index.progress.id, Section::wide);
+  if (scan.has_token) ByteWriter(head).u64_sorted(scan.token);
+  return {.from = head, .to = end_of_prefix(head)};
+}
+
+std::size_t entries_asked(const wire::IndexScan& scan) {
+  return std::clamp<std::size_t>(scan.limit_records, 1, limits::scan_page_records);
+}
+
+/// Adds an entry to the page. Returns false if the entry is damaged.
+bool add_entry(KeptIndex::Page& page, Bytes position, std::optional<Bytes> stored_key) {
+  page.has_met_damage = !stored_key;
+  if (!stored_key) return false;
+  const BytesView kept = page.bytes.emplace_back(std::move(position));
+  page.reply.entries.push_back({kept, page.bytes.emplace_back(*std::move(stored_key))});
+  return true;
+}
+
+}  // namespace
+
+bool KeptIndex::follows_writes() const {
+  if (is_planted("index late writer")) return is_built();
+  return progress.phase != Phase::erasing;
+}
+
+void KeptIndex::begin_erasing() {
+  progress.phase = Phase::erasing;
+  progress.next_key.clear();
+  progress.counts = progress.passed = {};
+  is_unsaved = true;
+}
+
+Write KeptIndex::progress_write() const {
+  return {.space = Space::meta,
+          .key = progress_key(progress.id),
+          .value = encode_progress(progress),
+          .frees_room = true};
+}
+
+Bytes KeptIndex::entry_key(BytesView term, BytesView tail) const {
+  Bytes out = term.empty() ? prefix_of(progress.id, Section::wide) : stored_prefix(*this, term);
+  out += tail;
+  return out;
+}
+
+Bytes KeptIndex::list_key(BytesView stored_key) const {
+  return prefix_of(progress.id, Section::lists).append(stored_key);
+}
+
+Counts KeptIndex::counts_of(BytesView stored_key, const Terms& terms) const {
+  std::size_t bytes = terms.all.size() *
+                      (prefix_bytes + limits::index_tail_bytes + entry_value_of(stored_key).size());
+  for (const Bytes& term : terms.all) bytes += secret.empty() ? term.size() : hashed_term_bytes;
+  return {.entries = std::ssize(terms.all),
+          .bytes = static_cast<std::int64_t>(bytes),
+          .missing = terms.has_value && terms.all.empty() ? 1 : 0,
+          .wide = terms.is_wide() ? 1 : 0};
+}
+
+Result<void> KeptIndex::read(const Store& store, const wire::IndexScan& scan, Page& out) const {
+  std::size_t passed = 0;
+  for (std::size_t i = 0; i < scan.ranges.size() && out.reply.next.empty(); ++i) {
+    const StoredRange range =
+        stored_range(*this, scan, scan.ranges[scan.descends ? scan.ranges.size() - 1 - i : i]);
+    const auto visit = [&](BytesView key, BytesView value) {
+      Bytes position = Bytes(range.term).append(key.substr(range.head_bytes));
+      if (out.reply.entries.size() == entries_asked(scan) ||
+          passed == limits::query_passed_entries) {
+        out.reply.next = out.bytes.emplace_back(std::move(position));
+        return false;
+      }
+      const BytesView tail =
+          key.substr(key.size() - std::min(key.size(), limits::index_tail_bytes));
+      if (!scan.has_token || ByteReader(tail).u64_sorted() == scan.token) {
+        return add_entry(out, std::move(position), key_in_entry(key, value, progress.bucket));
+      }
+      ++passed;
+      return true;
+    };
+    const auto& [from, to] = range.keys;
+    if (from >= to) continue;
+    auto done = scan.descends ? store.skim_back(Detail::whole, Space::hints, from, to, visit)
+                              : store.scan(Space::hints, from, to, visit);
+    if (!done || out.has_met_damage) return done;
+  }
+  const std::size_t most = out.reply.entries.size() + limits::query_wide_records;
+  const KeyRange wide = wide_keys(*this, scan);
+  auto done = store.scan(Space::hints, wide.from, wide.to, [&](BytesView key, BytesView value) {
+    return add_entry(out, {}, key_in_entry(key, value, progress.bucket)) &&
+           out.reply.entries.size() <= most;
+  });
+  if (!done || out.reply.entries.size() <= most) return done;
+  return fail(ErrorCode::too_large,
+              "index " + definition->name + ": more than " +
+                  std::to_string(limits::query_wide_records) +
+                  " records of one shard are damaged or have more than " +
+                  std::to_string(limits::index_terms) +
+                  " entries, and each query would have to read them; split or delete these values");
+}
+
+std::vector<Wanted> KeptIndex::wanted_by(const wire::IndexScan& scan) const {
+  std::vector<Wanted> out;
+  const auto want = [&](KeyRange keys, std::size_t entries, bool descends) {
+    if (keys.from >= keys.to) return;
+    out.push_back({.space = Space::hints,
+                   .key = std::move(keys.from),
+                   .to = std::move(keys.to),
+                   .records = entries + 1,
+                   .descends = descends,
+                   .bucket = scan.bucket});
+  };
+  for (const wire::IndexRange& range : scan.ranges) {
+    want(stored_range(*this, scan, range).keys,
+         scan.has_token ? limits::query_passed_entries : entries_asked(scan), scan.descends);
+  }
+  want(wide_keys(*this, scan), limits::query_wide_records, false);
+  return out;
+}
+
+}  // namespace coterie::index

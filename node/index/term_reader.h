@@ -1,0 +1,44 @@
+#pragma once
+
+#include <span>
+#include <vector>
+
+#include "base/error.h"
+#include "base/wire/messages.h"
+#include "node/index/json_fields.h"
+#include "node/index/terms.h"
+#include "storage/records/record.h"
+
+namespace coterie::index {
+
+/// The terms under which one index lists one record.
+struct Terms {
+  /// Sorted, and cut as in entries. The empty term stands for all terms: its entry is a candidate
+  /// of every query. A record has it if it is damaged, or if one of its values has too many terms.
+  std::vector<Bytes> all = {};
+  bool has_value = false;  ///< false for a tombstone
+
+  [[nodiscard]] bool is_wide() const { return !all.empty() && all.front().empty(); }
+  bool operator==(const Terms&) const = default;
+};
+
+/// Finds the terms in values and records. Used by one thread.
+class TermReader {
+ public:
+  /// Returns the terms of a stored record, for each of these indexes of the bucket. They include
+  /// the siblings that a get would hide, because a merge with another copy may uncover them.
+  [[nodiscard]] std::vector<Terms> terms_of(const Record& record, const Bucket& bucket,
+                                            std::span<const Index* const> indexes);
+  /// Returns the fields of a value that a get has returned.
+  [[nodiscard]] FieldValues fields_of(const wire::SiblingView& value, const Index& index);
+  /// Checks that a new value does not have too many terms. Errors: too_large.
+  [[nodiscard]] Result<void> check_value(BytesView value, const Bucket& bucket);
+
+ private:
+  /// Returns the first `fields` fields of the parsed value.
+  [[nodiscard]] FieldValues parsed_fields(const Index& index, std::size_t fields) const;
+
+  JsonFields json_;
+};
+
+}  // namespace coterie::index

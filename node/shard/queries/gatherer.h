@@ -1,0 +1,59 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+
+#include "base/wire/messages_indexes.h"
+#include "node/common/ring_view.h"
+#include "node/index/coverage.h"
+#include "node/peers/shard_calls.h"
+#include "node/service/placements.h"
+
+namespace coterie::index {
+class Candidates;
+}
+
+namespace coterie::queries {
+
+/// Asks a read quorum of the owners of every partition for their entries, with one message for each
+/// shard. Used by one thread.
+class Gatherer {
+ public:
+  struct Parts {
+    NodeId self;
+    std::uint16_t shards = 1;
+    const Clock& clock;
+    Timers& timers;
+    service::Placements& placements;
+    ShardCalls& calls;
+    std::function<void()> settle;  ///< see Shard::settle()
+  };
+  struct Request {
+    const Bucket& bucket;
+    wire::IndexScan scan;
+    wire::Quorum r;
+    BytesView partition_key;  ///< if not empty, only the owners of this key are asked
+    Duration timeout;
+  };
+  using Done = std::move_only_function<void(Result<index::Candidates>)>;
+
+  explicit Gatherer(Parts parts) : parts_(std::move(parts)) {}
+  void set_view(std::shared_ptr<const RingView> view);
+  /// `done` is called once, possibly during this call, unless this object is destroyed first.
+  void gather(Request request, Done done);
+
+ private:
+  struct Gathering;
+
+  [[nodiscard]] std::uint16_t shards_of(NodeId node) const;
+  [[nodiscard]] Result<void> plan(Gathering& gathering, const Request& request);
+  void go_on(const std::shared_ptr<Gathering>& gathering);
+
+  Parts parts_;
+  std::shared_ptr<const RingView> view_;
+  std::shared_ptr<const index::PartitionGroups> groups_;  // made at the first query of a view
+  Lifeline lifeline_;
+};
+
+}  // namespace coterie::queries

@@ -1,0 +1,61 @@
+#include "node/shard/queries/plain_entries.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "node/index/entry_format.h"
+
+namespace coterie::queries {
+namespace {
+
+constexpr std::size_t erasures_a_commit = 200'000;
+
+Result<void> erase_entries(Table& table, std::uint64_t id) {
+  Bytes from = index::prefix_of(id, index::Section::entries);
+  const Bytes to = index::end_of_prefix(from);
+  for (;;) {
+    std::vector<Bytes> keys;
+    auto done = table.scan(Space::hints, from, to, [&keys](BytesView key, BytesView /*value*/) {
+      keys.emplace_back(key);
+      return keys.size() < erasures_a_commit;
+    });
+    if (!done || keys.empty()) return done;
+    std::vector<Table::Entry> erasures;
+    erasures.reserve(keys.size());
+    for (const Bytes& key : keys) erasures.push_back({.space = Space::hints, .key = key});
+    if (done = table.commit(erasures, std::nullopt); !done) return done;
+    from = keys.back();
+  }
+}
+
+}  // namespace
+
+Result<void> clear_plain_entries(Table& table, std::span<const Bucket> buckets) {
+  std::vector<std::uint64_t> kept;
+  for (const Bucket& bucket : buckets) {
+    for (const Index& each : bucket.indexes) {
+      kept.push_back(each.id);
+      if (each.form != TermForm::plain) continue;
+      return fail(ErrorCode::invalid_argument,
+                  "storage.key_file is set, but the index " + each.name + " of the bucket " +
+                      bucket.name +
+                      " keeps its terms readable on the disk. Start this node without the key. "
+                      "Then allow that by repeating `cluster-admin index create` with "
+                      "--plain-terms, or drop the index and create it with --equal-only. No data "
+                      "was changed");
+    }
+  }
+  std::vector<std::uint64_t> dropped;
+  const KeyRange keys = index::progress_keys();
+  auto done = table.scan(Space::meta, keys.from, keys.to, [&](BytesView key, BytesView value) {
+    const std::uint64_t id = index::decode_progress(key, value).id;
+    if (std::ranges::count(kept, id) == 0) dropped.push_back(id);
+    return true;
+  });
+  for (const std::uint64_t id : dropped) {
+    if (done) done = erase_entries(table, id);
+  }
+  return done;
+}
+
+}  // namespace coterie::queries

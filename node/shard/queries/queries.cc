@@ -1,0 +1,236 @@
+#include "node/shard/queries/queries.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+#include <vector>
+
+#include "base/planted.h"
+#include "base/wire/codec.h"
+#include "base/wire/stretched.h"
+#include "node/index/query.h"
+#include "ring/indexes/definitions.h"
+#include "storage/records/key.h"
+
+namespace coterie::queries {
+namespace {
+
+Error no_such_bucket() {
+  return {.code = ErrorCode::unknown_bucket, .message = "the bucket does not exist"};
+}
+
+Error out_of_time() {
+  return {
+      .code = ErrorCode::expired,
+      .message =
+          "the query timed out before it had a result; try a smaller limit or a longer deadline"};
+}
+
+Result<void> check_value_sizes(const wire::Find& find) {
+  std::size_t largest = 0;
+  for (const wire::QueryValue& value : find.equal) largest = std::max(largest, value.text.size());
+  for (const auto* value : {&find.from, &find.to, &find.prefix}) {
+    if (*value) largest = std::max(largest, (*value)->text.size());
+  }
+  if (largest <= limits::query_value_bytes) return {};
+  return fail(ErrorCode::too_large, "a value of the query has " + std::to_string(largest) +
+                                        " bytes; the limit is " +
+                                        std::to_string(limits::query_value_bytes));
+}
+
+}  // namespace
+
+struct Queries::Running {
+  index::Query query;
+  BucketId bucket;
+  Bytes partition_key;
+  wire::Quorum r;
+  Instant began;
+  Instant deadline;
+  Then then;
+  TimerId timeout = {};
+  // The candidates of the current round.
+  std::vector<Bytes> keys = {};
+  std::size_t next_key = 0;
+  std::size_t gets = 0;  // in flight
+  std::optional<Error> error = {};
+};
+
+Queries::Queries(Parts parts)
+    : clock_(parts.gatherer.clock),
+      timers_(parts.gatherer.timers),
+      service_(parts.service),
+      connections_(parts.connections),
+      requests_(std::move(parts.requests)),
+      gatherer_(std::move(parts.gatherer)) {}
+
+Queries::~Queries() = default;
+
+void Queries::set_view(std::shared_ptr<const RingView> view) {
+  epoch_ = view->epoch;
+  gatherer_.set_view(std::move(view));
+}
+
+void Queries::on_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body) {
+  auto* from = connections_.find(connection);
+  if (from == nullptr) return;
+  // While this count is not 0, a user who loses rights loses the connection, too.
+  ++from->load.requests;
+  auto answer = [this, connection, id = header.request_id](const Result<wire::FindReply>& reply) {
+    auto* to = connections_.find(connection);
+    if (to == nullptr) return;
+    --to->load.requests;
+    connections_.send(connection,
+                      reply ? wire::encode(*reply, {.request_id = id})
+                            : wire::encode(wire::to_reply(reply.error()), {.request_id = id}));
+  };
+  const auto asked = wire::decode<wire::Find>(body);
+  if (!asked) return answer(std::unexpected(asked.error()));
+  const Duration timeout = header.deadline_ms == 0 ? Duration(limits::request_deadline_default)
+                                                   : std::chrono::milliseconds(header.deadline_ms);
+  find(*asked, timeout, std::move(answer));
+}
+
+Result<index::Query> Queries::admit(const wire::Find& find) {
+  const Bucket* bucket = epoch_->bucket(find.bucket);
+  if (bucket == nullptr || bucket->is_system()) return std::unexpected(no_such_bucket());
+  const auto index = find_index(*bucket, find.index);
+  if (!index) return std::unexpected(index.error());
+  if (auto fine = check_value_sizes(find); !fine) return std::unexpected(fine.error());
+  auto query = index::Query::make(find, *bucket, **index, json_);
+  json_.release();
+  if (!query) return query;
+  if (running_.size() >= limits::queries_a_shard) {
+    return std::unexpected(Error{.code = ErrorCode::overloaded,
+                                 .message = "this node has too many queries in progress",
+                                 .retry_after_ms = 100});
+  }
+  auto fine = find.r == wire::Quorum() ? service_.quorums().check_read(*bucket) : Result<void>();
+  if (fine) fine = service_.admit_at_rate(*bucket);
+  if (!fine) return std::unexpected(fine.error());
+  return query;
+}
+
+void Queries::find(const wire::Find& find, Duration timeout, Then then) {
+  auto query = admit(find);
+  if (!query) return then(std::unexpected(query.error()));
+  const Instant now = clock_.now();
+  // The answer needs some of the time to reach the client.
+  const Duration time = std::min<Duration>(timeout, limits::request_deadline_most) * 9 / 10;
+  const std::uint64_t id = ++last_id_;
+  running_[id] = std::make_unique<Running>(Running{.query = *std::move(query),
+                                                   .bucket = find.bucket,
+                                                   .partition_key = Bytes(find.partition_key),
+                                                   .r = find.r,
+                                                   .began = now,
+                                                   .deadline = now + time,
+                                                   .then = std::move(then),
+                                                   .timeout = after(time, id, &Queries::time_out)});
+  gather(id);
+  service_.settle();
+}
+
+/// Runs a step in an event of its own, unless the query has ended by then.
+TimerId Queries::after(Duration pause, std::uint64_t id, void (Queries::*step)(std::uint64_t)) {
+  return timers_.start(pause, lifeline_.guard([this, id, step] {
+    if (running_.contains(id)) (this->*step)(id);
+    service_.settle();
+  }));
+}
+
+void Queries::time_out(std::uint64_t id) {
+  finish(id, out_of_time());
+}
+
+void Queries::gather(std::uint64_t id) {
+  Running& running = *running_.at(id);
+  const Instant now = clock_.now();
+  const Duration page_time =
+      std::min<Duration>(limits::query_page_time, (running.deadline - running.began) / 2);
+  if (running.query.is_complete() ||
+      (running.query.has_advanced() && now >= running.began + page_time)) {
+    return finish(id);
+  }
+  if (now >= running.deadline) return finish(id, out_of_time());
+  const Bucket* bucket = epoch_->bucket(running.bucket);
+  if (bucket == nullptr) return finish(id, no_such_bucket());
+  const Index& index = running.query.index();
+  if (std::ranges::count(bucket->indexes, index.id, &Index::id) == 0) {
+    return finish(id, Error{.code = ErrorCode::invalid_argument,
+                            .message = "the index " + index.name + " was dropped"});
+  }
+  service_.shares().work_for(running.bucket);
+  gatherer_.gather(
+      {.bucket = *bucket,
+       .scan = running.query.scan(),
+       .r = running.r,
+       .partition_key = running.partition_key,
+       .timeout = std::min<Duration>(stretched(limits::query_try_time), running.deadline - now)},
+      [this, id](Result<index::Candidates> found) { on_gathered(id, std::move(found)); });
+}
+
+void Queries::on_gathered(std::uint64_t id, Result<index::Candidates> candidates) {
+  if (!running_.contains(id)) return;
+  Running& running = *running_.at(id);
+  if (!candidates) {
+    // A short build or a change of owners ends soon.
+    const Instant until = std::min(running.began + stretched(limits::query_try_time),
+                                   running.began + (running.deadline - running.began) / 2);
+    const Instant now = clock_.now();
+    const Duration pause = std::max<Duration>(limits::query_retry_pause, now - running.began);
+    if (!retryable(candidates.error().code) || now + pause >= until) {
+      return finish(id, std::move(candidates).error());
+    }
+    after(pause, id, &Queries::gather);
+    return;
+  }
+  auto keys = running.query.choose(*std::move(candidates));
+  if (!keys) return finish(id, std::move(keys).error());
+  const bool has_keys = keys->has_value();
+  if (has_keys) running.keys = **std::move(keys);
+  running.next_key = 0;
+  // An answer may arrive within Shard::settle(), which a get would call again.
+  after({}, id, has_keys ? &Queries::get_records : &Queries::gather);
+}
+
+void Queries::get_records(std::uint64_t id) {
+  Running& running = *running_.at(id);
+  while (!running.error && running.next_key < running.keys.size() &&
+         running.gets < limits::query_gets && running.query.needs(running.next_key)) {
+    const std::size_t place = running.next_key++;
+    const KeyParts key = decode_key(running.keys[place]).value();
+    ++running.gets;
+    requests_->get_after_read(
+        {.key = {key.bucket, key.partition_key, key.sort_key},
+         .r = is_planted("index weak get") ? wire::Quorum{1} : running.r,
+         // A fallback may not know that the record exists.
+         .sloppy = wire::Sloppy::no},
+        lifeline_.guard([this, id, place](const auto& reply) { on_record(id, place, reply); }));
+  }
+  if (running.gets > 0) return;
+  if (running.error) return finish(id, std::move(running.error));
+  running.query.end_round();
+  gather(id);
+  service_.settle();
+}
+
+void Queries::on_record(std::uint64_t id, std::size_t place, const Result<wire::GetReply>& reply) {
+  const auto found = running_.find(id);
+  if (found == running_.end()) return;
+  Running& running = *found->second;
+  --running.gets;
+  if (reply) running.query.on_record(running.keys[place], *reply, reader_);
+  if (!reply && !running.error) running.error = reply.error();
+  get_records(id);
+}
+
+void Queries::finish(std::uint64_t id, std::optional<Error> error) {
+  auto ended = running_.extract(id);
+  Running& running = *ended.mapped();
+  timers_.cancel(running.timeout);
+  running.query.abandon_round();
+  if (error && !running.query.has_advanced()) return running.then(std::unexpected(*error));
+  running.then(running.query.page());
+}
+
+}  // namespace coterie::queries

@@ -1,0 +1,95 @@
+#include "node/shard/queries/shard_indexes.h"
+
+#include <chrono>
+#include <string>
+#include <utility>
+
+#include "base/planted.h"
+
+namespace coterie::queries {
+namespace {
+
+constexpr auto step_pause = std::chrono::milliseconds(1);
+constexpr auto step_yield_pause = std::chrono::milliseconds(20);
+
+/// Returns true if the copy would answer a get in its own configuration.
+bool answers_gets(const replica::PartitionCopy& copy, Durability durability) {
+  return (copy.state() == replica::CopyState::full &&
+          (durability != Durability::interval || !copy.is_in_doubt())) ||
+         is_planted("index unsure copy");
+}
+
+}  // namespace
+
+ShardIndexes::ShardIndexes(Parts parts)
+    : parts_(std::move(parts)),
+      indexes_(parts_.store, parts_.self),
+      steps_({.store = parts_.store,
+              .indexes = indexes_,
+              .fill = parts_.fill_secret,
+              .on_damage =
+                  [this](BytesView key) {
+                    const std::uint32_t partitions = parts_.held.epoch().partitions();
+                    parts_.held.note_damaged(partition_of_key(key, partitions), key);
+                  },
+              .tell =
+                  [this](const std::string& what) {
+                    parts_.log.info("index",
+                                    "shard " + std::to_string(parts_.shard.value) + " " + what);
+                  }}),
+      stepping_(parts_.clock, parts_.timers, [this] { fetch(); }),
+      saving_(parts_.clock, parts_.timers, [this] {
+        if (!indexes_.save()) wake();
+      }) {
+  parts_.held.writer().set_indexes(indexes_);
+  indexes_.set_work_handler([this] { wake(); });
+}
+
+void ShardIndexes::set_epoch(std::shared_ptr<const Epoch> epoch) {
+  steps_.set_partitions(epoch->partitions());
+  indexes_.set_epoch(std::move(epoch));
+}
+
+void ShardIndexes::wake() {
+  const Instant now = parts_.clock.now();
+  saving_.set(now + limits::index_save_period);
+  if (steps_.has_work() && !std::exchange(is_stepping_, true)) stepping_.set(now);
+}
+
+void ShardIndexes::fetch() {
+  if (parts_.store.is_at_hand(Space::records, {})) return take_step();
+  parts_.parked.when_ranges_at_hand(steps_.wanted_range(), [this] {
+    parts_.parked.when_ranges_at_hand(steps_.wanted_records(), [this] { take_step(); });
+  });
+}
+
+void ShardIndexes::take_step() {
+  Duration pause = parts_.should_yield() ? step_yield_pause : step_pause;
+  if (parts_.store.backlog() < Backlog::clients_wait && !steps_.step()) pause = limits::full_retry;
+  is_stepping_ = steps_.has_work();
+  if (is_stepping_) stepping_.set(parts_.clock.now() + pause);
+}
+
+Result<void> ShardIndexes::read(const wire::IndexScan& scan, index::KeptIndex::Page& out) {
+  auto done = parts_.held.check_serving();
+  if (done) done = indexes_.read(scan, out);
+  if (!done) return done;
+  const Epoch& epoch = parts_.held.epoch();
+  const Bucket* bucket = epoch.bucket(scan.bucket);
+  const Durability durability = bucket == nullptr ? Durability::interval : bucket->durability;
+  const std::vector<ConfigurationNumber>& expected = epoch.contents().configurations;
+  bool is_as_expected = scan.epoch_hash == epoch.hash();
+  for (PartitionId at; is_as_expected && at.value < expected.size(); ++at.value) {
+    const replica::PartitionCopy* copy = parts_.held.copy(at);
+    is_as_expected = copy == nullptr || (answers_gets(*copy, durability) &&
+                                         copy->configuration() == expected[at.value]);
+  }
+  for (PartitionId at; !is_as_expected && at.value < expected.size(); ++at.value) {
+    const replica::PartitionCopy* copy = parts_.held.copy(at);
+    const bool answers = copy != nullptr && answers_gets(*copy, durability);
+    out.reply.configurations.push_back(answers ? copy->configuration().value : 0);
+  }
+  return {};
+}
+
+}  // namespace coterie::queries

@@ -1,0 +1,55 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <span>
+
+#include "base/log.h"
+#include "node/common/alarm.h"
+#include "node/index/index_steps.h"
+#include "node/index/indexes.h"
+#include "node/service/parked_frames.h"
+#include "node/shard/copies/held_copies.h"
+
+namespace coterie::queries {
+
+/// Keeps the indexes of one shard: it schedules their background work, and answers the coordinators
+/// of queries. Used by one thread.
+class ShardIndexes {
+ public:
+  struct Parts {
+    NodeId self;
+    ShardIndex shard;
+    const Clock& clock;
+    Timers& timers;
+    Store& store;
+    Log& log;
+    HeldCopies& held;
+    ParkedFrames& parked;
+    std::function<bool()> should_yield;  ///< returns true while clients wait
+    std::function<void(std::span<unsigned char>)> fill_secret;
+  };
+
+  explicit ShardIndexes(Parts parts);
+
+  /// Call this before the feeds and the copies get the epoch.
+  void set_epoch(std::shared_ptr<const Epoch> epoch);
+  [[nodiscard]] index::Indexes& indexes() { return indexes_; }
+  [[nodiscard]] const index::Indexes& indexes() const { return indexes_; }
+  /// Errors: those of index::Indexes::read(), and `unavailable` if the store has stopped.
+  [[nodiscard]] Result<void> read(const wire::IndexScan& scan, index::KeptIndex::Page& out);
+
+ private:
+  void wake();
+  void fetch();
+  void take_step();
+
+  Parts parts_;
+  index::Indexes indexes_;
+  index::IndexSteps steps_;
+  Alarm stepping_;
+  Alarm saving_;
+  bool is_stepping_ = false;  // true from the alarm's setting until the end of its step
+};
+
+}  // namespace coterie::queries

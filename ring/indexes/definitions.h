@@ -1,0 +1,37 @@
+#pragma once
+
+#include <algorithm>
+#include <span>
+#include <string_view>
+
+#include "base/error.h"
+#include "ring/bucket.h"
+#include "ring/epoch.h"
+
+/// The part of the indexes that lies in epochs. `next` is a draft of the next epoch, as in
+/// bucket_entries.h.
+namespace coterie {
+
+/// Returns true if one of the buckets has an index. Older builds refuse such an epoch.
+[[nodiscard]] inline bool has_indexes(std::span<const Bucket> buckets) {
+  return std::ranges::any_of(buckets, [](const Bucket& each) { return !each.indexes.empty(); });
+}
+
+/// Returns the bucket's index with this name. Errors: `invalid_argument`, which names the indexes
+/// that exist.
+[[nodiscard]] Result<const Index*> find_index(const Bucket& bucket, std::string_view name);
+
+/// Checks the names and fields of a bucket's indexes, and that the bucket may have any. Errors:
+/// `invalid_argument`.
+[[nodiscard]] Result<void> check_indexes(const Bucket& bucket);
+
+/// Adds an index, and assigns it an id. If the same index exists with the form `plain`, the form
+/// `shown` replaces that one. Errors: `unknown_bucket`, `invalid_argument`; `refused` if the name
+/// is taken, or if there are too many indexes.
+[[nodiscard]] Result<void> create_index(EpochContents& next, std::string_view bucket, Index index);
+
+/// Errors: `unknown_bucket`, `invalid_argument`.
+[[nodiscard]] Result<void> drop_index(EpochContents& next, std::string_view bucket,
+                                      std::string_view name);
+
+}  // namespace coterie

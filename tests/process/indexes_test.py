@@ -1,0 +1,259 @@
+"""Indexes on real nodes: builds, faults, mistakes, backups, encryption and an earlier release."""
+
+import concurrent.futures
+import json
+import os
+import pathlib
+import random
+import sys
+import unittest
+
+import httpx
+
+import namespaces
+import side_by_side
+from cluster import ADMIN, COTERIE, NODE, PATIENCE, run, wait_until
+from releases import HERE, node_of
+from safe_cluster import SafeCluster
+
+sys.path.append(str(HERE.parent / "python"))
+from local_nodes import LocalNodes, coterie  # noqa: E402
+
+LAST_WITHOUT_INDEXES = "e1142557"
+CUSTOMERS = ["ann", "bob", "eve"]
+CREATE = "index create orders by_customer --field customer --field number"
+
+
+class Orders:
+    """Writes orders to a local cluster, and remembers what the cluster has acknowledged."""
+
+    def __init__(self, nodes, count):
+        self.nodes, self.count = nodes, count
+        self.customers = {}  # by the number of the order
+        self.random = random.Random(1)
+
+    def client(self, at):
+        return coterie.Client(self.nodes.address(at), discover=False, timeout=PATIENCE)
+
+    def write(self, at, numbers, **options):
+        """Gives each of these orders a random customer, or deletes it."""
+        changes = {number: self.random.choice([*CUSTOMERS, None]) for number in numbers}
+        with self.client(at) as client:
+            results = client.bucket("orders", **options).batch(
+                coterie.Request.put(str(number), json.dumps({"customer": name, "number": number}))
+                if name else coterie.Request.delete(str(number))
+                for number, name in changes.items())
+        assert not any(isinstance(result, coterie.Error) for result in results), results
+        self.customers |= changes
+
+    def change_some(self, at):
+        self.write(at, self.random.sample(range(self.count), 40))
+
+    def check(self, at, customers=None, **options):
+        """Compares a query for each customer with the acknowledged writes."""
+        known = sorted((customers or self.customers).items())
+        with self.client(at) as client:
+            bucket = client.bucket("orders", **options)
+            for customer in CUSTOMERS:
+                found = [int(record.key) for record in bucket.find("by_customer", customer)]
+                wanted = [number for number, name in known if name == customer]
+                assert found == wanted, (customer, sorted(set(found) ^ set(wanted)), found[:20])
+
+
+class Indexes(unittest.TestCase):
+    def local(self, shape, bucket, count):
+        nodes = self.enterContext(LocalNodes(shape, [bucket]))
+        orders = Orders(nodes, count)
+        orders.write(1, range(count), w="all")
+        return nodes, orders
+
+    def while_running(self, nodes, words, work):
+        """Repeats `work` while a command of cluster-admin runs."""
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            command = pool.submit(nodes.admin, words)
+            work()
+            while not command.done():
+                work()
+            command.result()
+
+    def test_a_full_bucket_gets_an_index_that_survives_kills_and_a_join(self):
+        nodes, orders = self.local("--nodes 3", "orders", 2000)
+        self.while_running(nodes, CREATE + " --wait", lambda: orders.change_some(2))
+        orders.check(3)
+
+        # Node 3 misses writes. Node 1 dies before it can replay its hints for them.
+        nodes.local("kill 3")
+        orders.change_some(1)
+        orders.check(2)
+        nodes.local("kill 1")
+        with self.assertRaises(coterie.Unavailable):
+            orders.check(2, timeout=1)
+        nodes.local("start 3")
+        orders.check(3)
+
+        def change_and_check():
+            orders.change_some(1)
+            orders.check(2)
+
+        nodes.local("start --nodes 4 --free-ports")
+        nodes.admin(f"join {nodes.address(4, 'gossip')} --yes")
+        self.while_running(nodes, "transfers --wait", change_and_check)
+        nodes.local("kill 2")
+        orders.check(4)
+
+    def test_each_site_finds_its_own_writes_during_a_cut(self):
+        nodes, orders = self.local("--sites east=2,west=2", "orders --w local", 200)
+        nodes.admin(CREATE + " --wait")
+        orders.check(3)
+        before = dict(orders.customers)
+        nodes.local("cut")
+        orders.write(1, range(100))
+        orders.check(2)
+        in_the_east = {number: orders.customers[number] for number in range(100)}
+        orders.write(3, range(200, 300))
+        orders.check(4, orders.customers | before)
+        orders.check(2, before | in_the_east)
+        with self.assertRaises(coterie.Unavailable):
+            orders.check(1, r="each", timeout=1)
+        nodes.local("heal")
+        orders.check(1, r="each")
+
+    def test_mistakes_are_named(self):
+        nodes, _ = self.local("--nodes 1", "orders", 50)
+        nodes.admin("bucket create locks --kind linearizable")
+        nodes.admin(CREATE + " --wait")
+        for words, why in (("orders other --field items[].name", r"items\[\]\.name is no path"),
+                           ("orders by_customer --field name", "by_customer already"),
+                           ("locks by_holder --field holder", "locks is linearizable")):
+            with self.assertRaisesRegex(AssertionError, why):
+                nodes.admin("index create " + words)
+
+        port = self.enterContext(httpx.Client(
+            base_url=f"http://{nodes.address(1)}/v1/buckets/orders/indexes", timeout=PATIENCE,
+            trust_env=False))
+
+        def refuses(why, answer):
+            self.assertEqual(answer.status_code, 400, answer.text)
+            self.assertIn(why, answer.json()["error"]["message"])
+
+        def get(**parameters):
+            return port.get("/by_customer", params=parameters)
+
+        refuses("no index by_town; it has by_customer", port.get("/by_town"))
+        refuses("only the fields customer, number", get(value=["ann", "1", "2"]))
+        refuses("for the field number, `from` and `to` have different types",
+                port.post("/by_customer", json={"equal": ["ann"], "from": 1, "to": "9"}))
+        cursor = get(value="ann", limit=1).json()["cursor"]
+        self.assertEqual(len(get(value="ann", limit=1, cursor=cursor).json()["records"]), 1)
+        refuses("the cursor belongs to another query", get(value="bob", cursor=cursor))
+        refuses("cursor", get(value="ann", cursor=cursor[4:]))
+        nodes.admin("index drop orders by_customer --yes")
+        nodes.admin(CREATE + " --wait")
+        refuses("an earlier index with the name by_customer", get(value="ann", cursor=cursor))
+
+    def test_a_drop_erases_the_entries_and_a_restore_builds_them_again(self):
+        nodes, orders = self.local("--nodes 1", "orders", 300)
+        with orders.client(1) as client:
+            client.bucket("orders").put("note", "not JSON")
+        nodes.admin(CREATE + " --wait")
+
+        def listed():
+            return [[index[name] for name in ("name", "fields", "state", "entries", "missing")]
+                    for index in nodes.admin("index list")["indexes"]]
+
+        living = sum(name is not None for name in orders.customers.values())
+        whole = [["by_customer", ["customer", "number"], "ready", living, 1]]
+        wait_until(lambda: listed() == whole, "an entry for each order")
+        nodes.admin(f"backup {nodes.directory}/backups")
+
+        nodes.admin("index drop orders by_customer --yes")
+        log = pathlib.Path(nodes.nodes[0]["log"])
+        wait_until(lambda: "has erased the index by_customer" in log.read_text() and not listed(),
+                   "the end of the drop")
+        with self.assertRaisesRegex(coterie.InvalidArgument, "no index by_customer"):
+            orders.check(1)
+
+        # The backup's index replaces another one with its name.
+        nodes.admin("index create orders by_customer --field town")
+        code, _, errors = run([ADMIN, "restore", f"{nodes.directory}/backups", "--bucket=orders",
+                               "--replace", *nodes.options, "--node", nodes.address(1, "admin")])
+        self.assertEqual(code, 0, errors)
+        self.assertRegex(errors, "orders has lost this index.*by_customer.*town")
+        wait_until(lambda: listed() == whole, "the restored index")
+        orders.check(1)
+
+    def tool(self, cluster, *words):
+        code, out, errors = run([COTERIE, *words, *cluster.seeds()])
+        self.assertEqual(code, 0, errors)
+        return out
+
+    def test_an_encrypted_disk_shows_only_the_terms_that_the_operator_allows(self):
+        cluster = self.enterContext(SafeCluster(peers=1, partitions=16))
+        peer, = cluster.peers
+        mail, town = "ann@example.org", "Interlaken"
+        by_mail = ("index", "create", "default", "by_mail", "--field=mail")
+        by_town = ("index", "create", "default", "by_town", "--field=town")
+        cluster.start()
+        self.tool(cluster, "put", "old", json.dumps({"mail": mail, "town": town}))
+        cluster.admin(*by_mail, "--wait")
+        cluster.admin(*by_town, "--wait")
+        self.assertEqual(peer.terminate(), 0)
+        self.assertNotEqual(cluster.files_with(peer, mail.encode()), [])
+
+        key = os.urandom(32).hex()
+        cluster.set_storage_keys(peer, key)
+        code, _, errors = run([NODE, "--config", peer.config], timeout=PATIENCE)
+        self.assertNotEqual(code, 0)
+        self.assertRegex(errors, "by_mail of the bucket default.*--plain-terms.*--equal-only")
+
+        cluster.set_storage_keys(peer)
+        cluster.start()
+        cluster.admin(*by_town, "--plain-terms")
+        cluster.admin("index", "drop", "default", "by_mail", "--yes")
+        cluster.admin(*by_mail, "--equal-only", "--wait")
+        self.assertEqual(peer.terminate(), 0)
+        cluster.set_storage_keys(peer, key)
+        cluster.start()
+        wait_until(lambda: peer.metric("coterie_store_encryption") == 2, "all is encrypted")
+
+        # A large record also gets a list of its terms.
+        for name, rest in (("small", ""), ("large", "x" * 5000)):
+            self.tool(cluster, "put", name, json.dumps({"mail": mail, "town": town, "rest": rest}))
+        self.assertEqual(self.tool(cluster, "find", "by_mail", mail, "--count"), "3\n")
+        self.assertEqual(self.tool(cluster, "find", "by_town", "--prefix=Inter", "--count"), "3\n")
+        self.assertIn("only equal values",
+                      run([COTERIE, "find", "by_mail", "--prefix=ann", *cluster.seeds()])[2])
+        code, _, errors = cluster.try_admin("index", "create", "default", "plain", "--field=mail")
+        self.assertNotEqual(code, 0)
+        self.assertIn("--equal-only", errors)
+        self.assertEqual(peer.terminate(), 0)
+        self.assertEqual(cluster.files_with(peer, mail.encode()), [])
+        self.assertNotEqual(cluster.files_with(peer, town.encode()), [])
+
+    def test_a_node_of_an_earlier_release_must_be_upgraded_first(self):
+        try:
+            program = node_of(LAST_WITHOUT_INDEXES)
+        except SystemExit:
+            self.skipTest("the history lacks that release")
+        cluster = self.enterContext(SafeCluster(peers=2, partitions=16))
+        old = cluster.peers[1]
+        old.program = program
+        cluster.start()
+        cluster.wait_well()
+        self.tool(cluster, "put", "ann", '{"town": "Bern"}')
+        create = ("index", "create", "default", "by_town", "--field=town", "--wait")
+        code, _, errors = cluster.try_admin(*create)
+        self.assertNotEqual(code, 0)
+        self.assertRegex(errors, r"indexes only when all.*install a newer version.*\(0\.3\.0")
+
+        self.assertEqual(old.terminate(), 0)
+        old.program = NODE
+        old.start()
+        cluster.wait_well()
+        cluster.admin(*create)
+        self.assertEqual(self.tool(cluster, "find", "by_town", "Bern", "--count"), "1\n")
+
+
+if __name__ == "__main__":
+    namespaces.enter()  # so that no other local cluster takes the ports of a node that is down
+    side_by_side.main()

@@ -1,0 +1,229 @@
+#include "node/index/indexes.h"
+
+#include <doctest/doctest.h>
+
+#include <string>
+#include <vector>
+
+#include "tests/unit/index/model.h"
+
+namespace coterie::index::indexes_test {
+
+using namespace rig;
+
+/// One copy with a built index of the fields.
+struct Shop {
+  explicit Shop(std::vector<std::string> fields = {"."}, TermForm form = TermForm::plain)
+      : copy(with_index(epoch_of(), std::move(fields), form)) {
+    copy.finish();
+  }
+
+  /// Overwrites a record.
+  void put(BytesView name, const std::vector<Bytes>& values) {
+    const Bytes key = key_for(name);
+    truth.records[key] = version_of(key, ++writes, values);
+    copy.replace(key, truth.records[key]);
+  }
+  const Bucket& bucket() const { return copy.epoch()->buckets()[0]; }
+  Result<Found> ask(const Question& question = {}, BytesView cursor = {}) {
+    return asker.ask(bucket(), question, from_copy(copy), cursor);
+  }
+  std::size_t count(const Question& question = {}) { return ask(question).value().count; }
+  /// Returns the message of a query that must fail with this code.
+  std::string refusal(const Question& question, BytesView cursor = {},
+                      ErrorCode code = ErrorCode::invalid_argument) {
+    const auto found = ask(question, cursor);
+    REQUIRE(!found);
+    CHECK(found.error().code == code);
+    return found.error().message;
+  }
+  std::size_t keys_in(Section section) const {
+    std::map<Bytes, Bytes> all = copy.contents(Space::hints);
+    const Bytes head = prefix_of(bucket().indexes.at(0).id, section);
+    return std::erase_if(all, [&head](const auto& each) { return each.first.starts_with(head); });
+  }
+
+  Copy copy;
+  Truth truth;
+  Asker asker{truth};
+  std::uint64_t writes = 0;
+};
+
+TEST_CASE("entries and counts follow overwrites, deletes and erasures, also of large records") {
+  for (const std::size_t padding : {std::size_t{0}, limits::large_value_bytes}) {
+    Shop store;
+    const auto has = [&store](std::int64_t entries, std::int64_t missing) {
+      std::size_t bytes = 0;
+      for (const auto& [key, value] : store.copy.contents(Space::hints)) {
+        if (key[prefix_bytes - 1] == 'e') bytes += key.size() + value.size();
+      }
+      return store.keys_in(Section::entries) == static_cast<std::size_t>(entries) &&
+             store.copy.counts() == Counts{entries, static_cast<std::int64_t>(bytes), missing, 0};
+    };
+    const Bytes spaces_after(padding, ' ');
+    store.put("k", {"[1,2,2]" + spaces_after, "[2,3]"});
+    CHECK(has(3, 0));
+    CHECK(store.keys_in(Section::lists) == (padding == 0 ? 0U : 1U));
+    store.put("k", {"[3,4]" + spaces_after});
+    CHECK(has(2, 0));
+    store.put("k", {"no JSON" + spaces_after});
+    CHECK(has(0, 1));
+    store.put("k", {});
+    CHECK(has(0, 0));
+    store.put("k", {"5" + spaces_after});
+    CHECK(has(1, 0));
+    store.copy.replace(key_for("k"), {});
+    CHECK(has(0, 0));
+    CHECK(store.copy.contents(Space::hints).empty());
+  }
+}
+
+TEST_CASE("a build answers no query, and goes on after a restart where it was") {
+  Shop store;
+  store.copy.learn(without_index(store.copy.epoch()));
+  store.copy.finish();
+  for (int i = 0; i < 600; ++i) store.put(std::to_string(i), {"1"});
+  store.copy.learn(with_index(store.copy.epoch(), {"."}));
+  store.copy.step();
+  store.copy.step();
+  store.copy.restart();
+  const Status status = store.copy.indexes().status().at(0);
+  CHECK(status.state == Status::State::building);
+  CHECK(status.counts.entries == 256);
+  CHECK(status.progress == doctest::Approx(256.0 / 600).epsilon(0.1));
+  CHECK(store.refusal({}, {}, ErrorCode::unavailable).contains("still being built"));
+  for (int i = 0; i < 600; i += 2) store.put(std::to_string(i), {"[2,3]"});
+  store.copy.step();
+  store.copy.step();
+  CHECK(!store.copy.has_work());
+  CHECK(store.copy.counts().entries == 900);
+  CHECK(store.count({.equal = {number_value("1")}}) == 300);
+  CHECK(store.count({.equal = {number_value("3")}}) == 300);
+}
+
+TEST_CASE("a dropped index leaves nothing behind, also after a restart") {
+  Shop store({"."}, TermForm::hashed);
+  for (int i = 0; i < 600; ++i) store.put(std::to_string(i), {"[1,2]"});
+  store.copy.learn(without_index(store.copy.epoch()));
+  store.copy.step();
+  store.copy.restart();
+  CHECK(store.copy.indexes().status().at(0).state == Status::State::dropping);
+  store.put("late", {"1"});
+  store.copy.finish();
+  CHECK(store.copy.indexes().is_idle());
+  CHECK(store.copy.contents(Space::hints).empty());
+  CHECK(store.copy.contents(Space::meta).empty());
+}
+
+TEST_CASE("a scrub adds missing entries, erases the others, and corrects the counts") {
+  Shop store;
+  store.put("kept", {"1"});
+  const auto entries = store.copy.contents(Space::hints);
+  const Counts counts = store.copy.counts();
+  store.put("gone", {"2" + Bytes(limits::large_value_bytes, ' ')});
+  store.truth.records.erase(key_for("gone"));
+  store.copy.set(Space::records, key_for("gone"), std::nullopt);
+  store.copy.set(Space::hints, entries.begin()->first, std::nullopt);
+  REQUIRE(store.count() == 0);
+  store.copy.indexes().begin_scrub();
+  CHECK(store.ask());
+  store.copy.finish();
+  CHECK((store.copy.contents(Space::hints) == entries));
+  CHECK(store.copy.counts() == counts);
+}
+
+TEST_CASE("each kind of loss makes a copy build its index again") {
+  Shop store({"."}, TermForm::hashed);
+  store.put("k", {"\"secret\""});
+  const Question question{.equal = {text_value("secret")}};
+  const std::uint64_t id = store.bucket().indexes[0].id;
+  const auto [entry, value] = *store.copy.contents(Space::hints).begin();
+  CHECK(!(entry + value).contains("secret"));
+  const auto builds_again = [&] {
+    const bool is_refused = !store.ask(question);
+    store.copy.finish();
+    return is_refused && store.count(question) == 1;
+  };
+  store.copy.restart();
+  CHECK(!builds_again());
+  store.copy.lose_entries();
+  CHECK(builds_again());
+  store.copy.set(Space::hints, entry, value + "x");
+  CHECK(builds_again());
+  store.copy.set(Space::hints, prefix_of(id, Section::secret), "damaged");
+  store.copy.restart();
+  CHECK(builds_again());
+  store.copy.set(Space::meta, progress_key(id), "damaged");
+  store.copy.restart();
+  CHECK(builds_again());
+  store.copy.store.set_damaged({PartitionId{3}});
+  store.copy.restart();
+  CHECK(builds_again());
+}
+
+TEST_CASE("a record that a build cannot read is a candidate of each query until it is repaired") {
+  Shop store;
+  store.put("k", {"1"});
+  store.copy.set(Space::records, key_for("k"), "a damaged record");
+  store.copy.lose_entries();
+  store.copy.finish();
+  CHECK(store.copy.damaged == std::vector{key_for("k")});
+  CHECK(store.copy.counts().wide == 1);
+  CHECK(store.count({.equal = {number_value("1")}}) == 1);
+  CHECK(store.count({.equal = {number_value("2")}}) == 0);
+  store.put("k", {"1"});
+  CHECK(store.keys_in(Section::wide) == 0);
+  CHECK(store.count() == 1);
+}
+
+TEST_CASE("a page ends at its limit of bytes, and the next one goes on there") {
+  Shop store;
+  for (const std::size_t tenths : {4U, 4U, 4U, 11U, 4U}) {
+    const Bytes number = std::to_string(store.writes);
+    const Bytes json = number + Bytes(limits::scan_page_bytes / 10 * tenths, ' ');
+    store.truth.documents[json] = {{".", number_value(number).meanings}};
+    store.put(number, {json});
+  }
+  for (const bool descends : {false, true}) {
+    const auto found = store.ask({.descends = descends});
+    REQUIRE(text_of(found) == store.truth.expected(store.bucket(), {.descends = descends}).text());
+    CHECK(found->pages == 4);
+  }
+}
+
+TEST_CASE("a cursor fits only its own query and its own index") {
+  Shop store;
+  for (const char* each : {"1", "2"}) store.put(each, {each});
+  Found first;
+  REQUIRE(store.asker.next_page(store.bucket(), {.limit = 1}, from_copy(store.copy), first));
+  const Bytes cursor = first.cursor;
+  CHECK(store.ask({.limit = 5}, cursor).value().count == 1);
+  CHECK(store.refusal({.descends = true}, cursor).contains("another query"));
+  CHECK(store.refusal({.from = number_value("0")}, cursor).contains("another query"));
+  CHECK(store.refusal({.partition_key = "1"}, cursor).contains("another query"));
+  CHECK(store.refusal({.shape = wire::RangeShape::count}, cursor).contains("another query"));
+  for (std::size_t size = 1; size < cursor.size(); ++size) {
+    REQUIRE(store.refusal({}, cursor.substr(0, size)).contains("damaged"));
+  }
+  store.copy.learn(with_index(without_index(store.copy.epoch()), {"."}));
+  store.copy.finish();
+  CHECK(store.refusal({}, cursor).contains("an earlier index"));
+}
+
+TEST_CASE("the error for a wrong query names the field") {
+  Shop store({"city", "age"});
+  const Value one = number_value("1");
+  CHECK(store.refusal({.equal = {one, one, one}}).contains("city, age"));
+  CHECK(store.refusal({.equal = {one, one}, .from = one}).contains("and a range"));
+  CHECK(store.refusal({.equal = {one}, .from = one, .to = text_value("z")}).contains("field age"));
+  CHECK(store.refusal({.prefix = one}).contains("field city"));
+  CHECK(store.refusal({.from = one, .prefix = text_value("z")}).contains("field city"));
+  for (const char* text : {"", "ten", "1e999", "01", "true", "[1]"}) {
+    const Value wrong{wire::TermType::number, text};
+    CHECK(store.refusal({.equal = {wrong}}).contains("field city"));
+  }
+  CHECK(store.count({.from = number_value("2"), .to = one}) == 0);
+  CHECK(Shop({"city", "age"}, TermForm::hashed).refusal({.equal = {one}}).contains("field age"));
+}
+
+}  // namespace coterie::index::indexes_test
