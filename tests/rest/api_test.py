@@ -374,6 +374,16 @@ class Api(WithCluster):
                 self.gives("invalid_argument", self.http.send(
                     "GET", path, descending=other, cursor=cursor, **query), "another range")
 
+    def test_a_cursor_does_not_lead_out_of_the_range(self):
+        for bucket in KINDS:
+            self.fill(bucket, self.key, ["a1", "a2", "b1", "c1", "c2"])
+            for descending in ("false", "true"):
+                path = f"/v1/buckets/{bucket}/keys"
+                query = {"key": self.key, "descending": descending}
+                cursor = self.http.send("GET", path, limit=1, **query).json["cursor"]
+                self.gives("invalid_argument", self.http.send(
+                    "GET", path, prefix="b", cursor=cursor, **query), "cursor")
+
     def test_a_range_has_only_keys_or_only_a_count(self):
         wide = [f"{i:04}" for i in range(1200)]
         for bucket, kind in (("counted", "eventual"), ("counted-registers", "linearizable")):

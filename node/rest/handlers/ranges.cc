@@ -233,6 +233,12 @@ class RangeJob final : public Job {
   JsonWriter json_{body_};
 };
 
+/// Returns true if a place in a linearizable bucket lies before the start of the range.
+bool is_before(const RangePlace& place, const wire::SortKeyRange& range) {
+  if (!place.descends) return place.next_sort_key < range.from;
+  return !range.to.empty() && (place.next_sort_key.empty() || place.next_sort_key > range.to);
+}
+
 Result<RangePlace> place_of(Exchange& exchange, const wire::SortKeyRange& sort_keys) {
   const Parameters& asked = exchange.parameters();
   const Bucket& bucket = exchange.bucket();
@@ -253,6 +259,7 @@ Result<RangePlace> place_of(Exchange& exchange, const wire::SortKeyRange& sort_k
       (has_key || !bucket.is_linearizable()) &&
       (place->deferred != first.deferred || place->is_scanned != first.is_scanned);
   if (is_foreign || place->descends != asked.descends ||
+      (has_key && bucket.is_linearizable() && is_before(*place, sort_keys)) ||
       (asked.partition && place->partition != *asked.partition)) {
     return invalid(
         "the cursor belongs to another range; keep the other parameters from page to page");
