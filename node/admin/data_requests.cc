@@ -71,6 +71,12 @@ Result<void> read_field(const std::string& name, const nlohmann::json& value, As
 /// Returns the first mistake. `out` gets all valid fields even then, because the audit log shows
 /// them.
 Result<void> read_asked(const std::string& body, Asked& out) {
+  // Each array, object or element takes memory, and the user's rights are not checked yet.
+  constexpr std::ptrdiff_t parts_most = 4096;
+  const auto begins_part = [](char each) { return each == '[' || each == '{' || each == ','; };
+  if (std::ranges::count_if(body, begins_part) > parts_most) {
+    return fail(ErrorCode::invalid_argument, "the body must be a JSON object with a few strings");
+  }
   // The ordered kind of object would need quadratic time for a body with many fields.
   const auto json = nlohmann::json::parse(body, nullptr, false);
   if (!json.is_object()) return fail(ErrorCode::invalid_argument, "the body must be a JSON object");

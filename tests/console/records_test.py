@@ -294,6 +294,7 @@ class Records(InChromium):
                    for line in self.peer.log_text().splitlines())
 
     def refuse_and_audit_writes(self):
+        self.assertIn("a few strings", str(self.send(as_user("bob"), action=[[]] * 5000)))
         local = pathlib.Path(self.peer.data, "local-password").read_text().strip()
         put = {"action": "put", "bucket": "default", "context": "none",
                "body_base64": encoded("a private line")}
