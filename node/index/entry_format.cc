@@ -50,6 +50,12 @@ Bytes prefix_of(std::uint64_t index, Section section) {
   return head_of(index) + std::to_underlying(section);
 }
 
+std::optional<std::uint64_t> index_of_entry(BytesView key) {
+  if (key.size() < prefix_bytes) return std::nullopt;
+  const std::uint64_t index = ByteReader(key.substr(1)).u64_sorted();
+  return key.starts_with(prefix_of(index, Section::entries)) ? std::optional(index) : std::nullopt;
+}
+
 BytesView entry_value_of(BytesView stored_key) {
   return stored_key.substr(key_head_bytes);
 }

@@ -25,6 +25,8 @@ enum class Section : char {
 /// Returns the bytes with which the keys of a section begin.
 [[nodiscard]] Bytes prefix_of(std::uint64_t index, Section section);
 inline constexpr std::size_t prefix_bytes = 10;
+/// Returns the index's id if the key lies in Section::entries.
+[[nodiscard]] std::optional<std::uint64_t> index_of_entry(BytesView key);
 
 /// Returns the value of a record's entries.
 [[nodiscard]] BytesView entry_value_of(BytesView stored_key);

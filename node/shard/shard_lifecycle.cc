@@ -42,6 +42,9 @@ Result<void> ShardLifecycle::open_store() {
   store.shard = options_.shard.shard;
   store.shards = options_.shard.shards;
   store.new_log_id = random_.next() | 1;
+  store.is_revealing = [this](Space space, BytesView key) {
+    return queries::is_dropped_entry(space, key, options_.indexed_buckets);
+  };
   store.has_lost_all = options_.has_lost_all;
   store.refusal_prefix = "node " + short_name(options_.shard.node) + ": ";
   auto opened = LogStore::open({.roles = parts_.roles,

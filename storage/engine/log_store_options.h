@@ -82,6 +82,9 @@ struct LogStoreOptions {
   std::size_t large_value_bytes = limits::large_value_bytes;
   std::size_t open_value_files = limits::open_value_files;
   EncryptionOptions encryption{};
+  /// Returns true for a key that must not stay on an encrypted disk. While old data is being
+  /// encrypted, the replay of the log erases such a key instead of writing it. May be empty.
+  std::function<bool(Space, BytesView key)> is_revealing{};
   /// The store waits for this turn if it compacts by itself, which it does after a change of the
   /// key.
   CompactionTurn compaction_turn = std::make_shared<std::atomic<bool>>(false);

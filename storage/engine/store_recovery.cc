@@ -181,6 +181,13 @@ Result<void> apply(ShardData& data, LogPosition position, std::vector<Write> wri
   return {};
 }
 
+void erase_revealing(const LogStoreOptions& options, std::span<Write> writes) {
+  if (!options.is_revealing) return;
+  for (Write& write : writes) {
+    if (options.is_revealing(write.space, write.key)) write.value.reset();
+  }
+}
+
 /// Marks the damaged partitions directly in the table. This bypasses the shard's log, because the
 /// information must be durable before this run starts writing to that log. Returns a message for
 /// the operator.
@@ -208,9 +215,12 @@ Result<RecoveredLog> recover(const LogStoreParts& parts, const LogStoreOptions& 
   if (auto done = make_directories(parts.files, options.directory); !done) {
     return std::unexpected(std::move(done).error());
   }
+  const auto resealing = parts.table.get(Space::meta, Resealer::meta_key);
+  if (!resealing) return std::unexpected(resealing.error());
   auto replayed =
       replay_log(parts.files, {.directory = options.directory, .log_id = log_id, .table = *table},
-                 [&data](LogPosition position, std::vector<Write> writes) {
+                 [&](LogPosition position, std::vector<Write> writes) {
+                   if (*resealing) erase_revealing(options, writes);
                    return apply(data, position, std::move(writes));
                  });
   if (!replayed) return std::unexpected(std::move(replayed).error());
@@ -233,8 +243,6 @@ Result<RecoveredLog> recover(const LogStoreParts& parts, const LogStoreOptions& 
       if (!done) return std::unexpected(std::move(done).error());
     }
   }
-  const auto resealing = parts.table.get(Space::meta, Resealer::meta_key);
-  if (!resealing) return std::unexpected(resealing.error());
   for (auto* segments : {&replayed->end.live, &replayed->end.spares}) {
     for (LogSegment& segment : *segments) segment.is_outdated = resealing->has_value();
   }

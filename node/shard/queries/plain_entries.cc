@@ -28,13 +28,22 @@ Result<void> erase_entries(Table& table, std::uint64_t id) {
   }
 }
 
+bool is_dropped(std::uint64_t id, std::span<const Bucket> buckets) {
+  return std::ranges::all_of(buckets, [id](const Bucket& bucket) {
+    return std::ranges::count(bucket.indexes, id, &Index::id) == 0;
+  });
+}
+
 }  // namespace
 
+bool is_dropped_entry(Space space, BytesView key, std::span<const Bucket> buckets) {
+  const auto id = space == Space::hints ? index::index_of_entry(key) : std::nullopt;
+  return id && is_dropped(*id, buckets);
+}
+
 Result<void> clear_plain_entries(Table& table, std::span<const Bucket> buckets) {
-  std::vector<std::uint64_t> kept;
   for (const Bucket& bucket : buckets) {
     for (const Index& each : bucket.indexes) {
-      kept.push_back(each.id);
       if (each.form != TermForm::plain) continue;
       return fail(ErrorCode::invalid_argument,
                   "storage.key_file is set, but the index " + each.name + " of the bucket " +
@@ -49,13 +58,19 @@ Result<void> clear_plain_entries(Table& table, std::span<const Bucket> buckets) 
   const KeyRange keys = index::progress_keys();
   auto done = table.scan(Space::meta, keys.from, keys.to, [&](BytesView key, BytesView value) {
     const std::uint64_t id = index::decode_progress(key, value).id;
-    if (std::ranges::count(kept, id) == 0) dropped.push_back(id);
+    if (is_dropped(id, buckets)) dropped.push_back(id);
     return true;
   });
   for (const std::uint64_t id : dropped) {
     if (done) done = erase_entries(table, id);
   }
-  return done;
+  if (done || dropped.empty() || done.error().code != ErrorCode::corrupt) return done;
+  return fail(ErrorCode::invalid_argument,
+              "storage.key_file is set, but the readable terms of a dropped index cannot be "
+              "erased: " +
+                  done.error().message +
+                  ". Start this node without the key, and wait until `cluster-admin index list` no "
+                  "longer shows that index");
 }
 
 }  // namespace coterie::queries

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "node/index/entry_format.h"
 #include "redis_formats/record_roles.h"
 #include "storage/fakes/memory_table.h"
 #include "tests/sim/env/clocks.h"
@@ -33,13 +34,12 @@ struct Disk {
 
 /// One run of the shard.
 struct Run {
-  explicit Run(Disk& disk)
+  explicit Run(Disk& disk, ShardLifecycle::Options options = {})
       : clock(disk.world, disk.node),
         timers(disk.world, disk.node),
         turns(disk.world, {}),
         commit(disk.world, disk.node, disk.files),
         checkpoint(disk.world, disk.node, disk.files) {
-    ShardLifecycle::Options options;
     options.shard.node = node_id(1);
     options.partitions = 16;
     options.boot = "boot 1";
@@ -73,8 +73,8 @@ struct Run {
   std::unique_ptr<ShardLifecycle> life;
 };
 
-void store_synced(Disk& disk, Store& store, const std::string& key) {
-  Write write{.space = Space::meta, .key = key, .value = Bytes(2000, 'x')};
+void store_synced(Disk& disk, Store& store, const std::string& key, Space space = Space::meta) {
+  Write write{.space = space, .key = key, .value = Bytes(2000, 'x')};
   const auto at = store.append(std::span(&write, 1));
   REQUIRE(at);
   store.request_sync();
@@ -97,6 +97,27 @@ TEST_CASE("a shard logs which damage it found in its log") {
   const Run run(disk);
   REQUIRE(disk.log.lines.size() == 1);
   CHECK(disk.log.lines.front().find("partitions must be copied again") != std::string::npos);
+}
+
+TEST_CASE("with its first key, a shard does not replay the entries of a dropped index") {
+  const auto entry = [](std::uint64_t id) {
+    return index::prefix_of(id, index::Section::entries) + "a term";
+  };
+  Disk disk;
+  {
+    Run run(disk);
+    for (const unsigned id : {1U, 2U})
+      store_synced(disk, run.life->store(), entry(id), Space::hints);
+    disk.world.crash(disk.node, sim::Crash::process);
+  }
+  REQUIRE(disk.table.entries(Space::hints) == 0);
+  ShardLifecycle::Options options;
+  options.store.encryption.keys.emplace_back();
+  options.indexed_buckets.emplace_back().indexes.push_back(
+      {.id = 2, .name = "kept", .fields = {"a"}, .form = TermForm::shown});
+  const Run run(disk, options);
+  CHECK(!run.life->store().get(Space::hints, entry(1)).value().has_value());
+  CHECK(run.life->store().get(Space::hints, entry(2)).value().has_value());
 }
 
 TEST_CASE("a shard that is told to end before it has begun never serves") {
