@@ -14,6 +14,7 @@
 #include "client/admin_tool/commands/index_command.h"
 #include "client/admin_tool/commands/restore_accounts.h"
 #include "client/admin_tool/commands/restore_checks.h"
+#include "client/admin_tool/commands/restore_indexes.h"
 #include "client/admin_tool/views/rate_views.h"
 #include "client/admin_tool/views/table.h"
 #include "client/backup/restore.h"
@@ -132,38 +133,6 @@ int verify_before_restore(const Options& options, const backup::Chain& chain) {
 std::string rights_of_copy(const std::string& old_name, const std::string& new_name) {
   return "the roles for the bucket " + old_name + " do not apply to its copy. The roles for " +
          new_name + " and the roles for all buckets apply";
-}
-
-/// Prints a warning for each index that one of these buckets has in the document `before`, and no
-/// longer has. An index is lost if it does not fit the restored bucket, or if the backup has
-/// another one with its name.
-void warn_of_lost_indexes(const Options& options, const std::string& before,
-                          const std::vector<std::string>& names) {
-  const auto asked = ask_quietly(options, buckets_path);
-  if (!asked) return;
-  const Json now = Json::parse(asked->body, nullptr, false);
-  const Json former = Json::parse(before, nullptr, false);
-  if (!now.contains("buckets") || !former.contains("buckets")) return;
-  const auto indexes_in = [](const Json& document, const std::string& name) -> Json {
-    for (const auto& bucket : document.at("buckets")) {
-      if (bucket.at("name") == name) return bucket.value("indexes", Json::array());
-    }
-    return Json::array();
-  };
-  for (const std::string& name : names) {
-    const Json kept = indexes_in(now, name);
-    for (const Json& each : indexes_in(former, name)) {
-      const auto is_same = [&each](const Json& other) {
-        // Only a hashed index answers fewer queries than the other forms.
-        return other.at("name") == each.at("name") && other.at("fields") == each.at("fields") &&
-               (other.at("terms") != "hashed" || each.at("terms") == "hashed");
-      };
-      if (std::any_of(kept.begin(), kept.end(), is_same)) continue;
-      complain(options, exit_well,
-               "warning: the bucket " + name +
-                   " has lost this index, which does not fit the restored bucket: " + each.dump());
-    }
-  }
 }
 
 /// Checks the option --as.
@@ -327,6 +296,11 @@ class RestoreSteps {
       }
       has_number |= note_database(*name, present, restored);
     }
+    for (std::size_t i = 0; i < names_.size(); ++i) {
+      for (const auto& change : index_changes({description_, buckets_[i], names_[i]}, ring)) {
+        checks_.note(change);
+      }
+    }
     if (copies_database_ && !has_number) {
       checks_.note("the bucket " + own_.new_name +
                    " gets no Redis database number. To give it one: cluster-admin bucket set " +
@@ -429,7 +403,7 @@ class RestoreSteps {
             "max_requests_per_second", "max_bytes_per_second"}) {
         if (knows(setting)) order[setting] = buckets_[i].value(setting, Json());
       }
-      const Json indexes = buckets_[i].value("indexes", Json::array());
+      const Json indexes = restored_indexes({description_, buckets_[i], names_[i]}, ring);
       if (!indexes.empty() && knows("indexes")) order["indexes"] = indexes.dump();
       if (const int code = give_order(order); code != exit_well) return code;
     }
