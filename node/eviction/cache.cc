@@ -146,7 +146,10 @@ std::optional<std::uint64_t> Cache::key_bytes_in(BytesView stored_key) const {
   const Weight weight = weigh(redis::record_roles, stored_key, *stored->value);
   if (weight.flushes < bucket_.flushes) return std::nullopt;
   if (candidates_in(weight.counts, bucket_) > 0) {
-    return weight.counts.bytes / std::max<std::uint64_t>(keys_in(weight.counts, bucket_), 1);
+    const std::uint64_t entries =
+        shard_.store().counts()->index_share(bucket_.id, weight.counts.bytes);
+    return (weight.counts.bytes + entries) /
+           std::max<std::uint64_t>(keys_in(weight.counts, bucket_), 1);
   }
   return weight.estimates > 0 ? std::optional(usual) : std::nullopt;
 }

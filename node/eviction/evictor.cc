@@ -234,8 +234,12 @@ std::uint64_t Evictor::room_for(const Bucket& bucket, const Assessment& assessme
   if (kept_bytes > bucket.max_bytes && !assessment.has_victims) return UINT64_MAX;
   const std::uint64_t slack = bucket.max_bytes / 100 * limits::eviction_slack_percent + 1;
   const std::uint64_t most = bucket.max_bytes + std::min(slack, ~bucket.max_bytes);
-  // Far above its limit, a bucket takes half as much as it loses.
-  if (assessment.bytes >= most) return freed_bytes / 2;
+  if (assessment.bytes >= most) {
+    // Far above its limit, a bucket takes half as much as it loses. The freed bytes include index
+    // entries, but the pacer counts writes without them.
+    const std::uint64_t percent = 100 + shard_.store().counts()->index_share(bucket.id, 100);
+    return freed_bytes * 50 / percent;
+  }
   // Once a bucket is half full, its keys show which shards get the writes.
   std::size_t writers = assessment.bytes < most / 2 ? alive_shards_ : assessment.holders;
   // If many large writes saved up side by side, they would empty the bucket before any began.

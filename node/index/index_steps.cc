@@ -221,6 +221,7 @@ Result<void> IndexSteps::step() {
   if (is_gone) writes.back().value.reset();
   if (auto stored = parts_.store.append(writes); !stored) return std::unexpected(stored.error());
   next.is_unsaved = false;
+  next.unsaved_bytes = 0;
   *index = next;
   if (phase == Phase::building && next.is_built()) {
     parts_.tell("has built the index " + next.progress.name);

@@ -22,6 +22,12 @@ double progress_of(const KeptIndex& index) {
   return std::ldexp(static_cast<double>(ByteReader(token).u64_sorted()), -64);
 }
 
+/// Returns true if a crash would leave the size of the index wrong by more than 1 KiB and 1 %.
+/// Size limits depend on that figure, and only a scrub corrects it.
+bool has_drifted(const KeptIndex& index) {
+  return std::abs(index.unsaved_bytes) > std::max<std::int64_t>(1024, index.counts().bytes / 100);
+}
+
 Counts difference(const Counts& after, const Counts& before) {
   return {.entries = after.entries - before.entries,
           .bytes = after.bytes - before.bytes,
@@ -138,8 +144,7 @@ void Indexes::draft(std::span<const Write> writes, std::vector<Write>& out) {
       following_.push_back(index);
       definitions_.push_back(index->definition);
     }
-    const bool is_left_to_scrub = !write.value && out.size() > limits::index_erasures_a_batch;
-    if (!following_.empty() && !is_left_to_scrub) draft(write, following_, out);
+    if (!following_.empty()) draft(write, following_, out);
   }
   // If the store accepts a record, it must also accept its entries, even when it is nearly full.
   for (Write& write : std::span(out).subspan(first)) write.frees_room = true;
@@ -184,21 +189,32 @@ void Indexes::draft(const Write& write, std::span<KeptIndex* const> indexes,
     if (had_lists && !is_large) {
       out.push_back({.space = Space::hints, .key = index.list_key(write.key)});
     }
-    add_entry_writes(index, {write.key, before[i], after[i], is_large, write.new_leaf_hash}, out);
+    const bool leaves_entries = !write.value && out.size() > limits::index_erasures_a_batch;
+    if (!leaves_entries) {
+      add_entry_writes(index, {write.key, before[i], after[i], is_large, write.new_leaf_hash}, out);
+    }
     const Counts change =
         difference(index.counts_of(write.key, after[i]), index.counts_of(write.key, before[i]));
     if (change != Counts())
-      drafted_.push_back({&index, change, write.key < index.progress.next_key});
+      drafted_.push_back({&index, change, write.key < index.progress.next_key, leaves_entries});
   }
 }
 
 void Indexes::confirm() {
-  for (const auto& [index, change, is_passed] : drafted_) {
+  bool must_save = false;
+  for (const auto& [index, change, is_passed, leaves_entries] : drafted_) {
     index->progress.counts += change;
     if (is_passed) index->progress.passed += change;
+    index->unsaved_bytes += change.bytes;
     note_unsaved(*index);
+    if (leaves_entries) {
+      index->begin_scrub();
+      if (on_work_) on_work_();
+    }
+    must_save = must_save || leaves_entries || has_drifted(*index);
   }
   drafted_.clear();
+  if (must_save) save();
 }
 
 void Indexes::note_unsaved(KeptIndex& index) {
@@ -241,13 +257,7 @@ std::vector<Wanted> Indexes::wanted_by(const wire::IndexScan& scan) const {
 }
 
 void Indexes::begin_scrub() {
-  for (auto& [id, index] : kept_) {
-    if (!index.is_built()) continue;
-    index.progress.phase = Phase::rewriting;
-    index.progress.next_key.clear();
-    index.progress.passed = {};
-    index.is_unsaved = true;
-  }
+  for (auto& [id, index] : kept_) index.begin_scrub();
   if (!kept_.empty() && on_work_) on_work_();
 }
 
@@ -257,8 +267,19 @@ bool Indexes::save() {
     if (index.is_unsaved) writes.push_back(index.progress_write());
   }
   if (!writes.empty() && !store_.append(writes)) return false;
-  for (auto& [id, index] : kept_) index.is_unsaved = false;
+  for (auto& [id, index] : kept_) {
+    index.is_unsaved = false;
+    index.unsaved_bytes = 0;
+  }
   return true;
+}
+
+std::uint64_t Indexes::bytes_of(BucketId bucket) const {
+  const auto found = of_buckets_.find(bucket);
+  if (found == of_buckets_.end()) return 0;
+  std::int64_t bytes = 0;
+  for (const KeptIndex* index : found->second) bytes += index->counts().bytes;
+  return static_cast<std::uint64_t>(std::max<std::int64_t>(bytes, 0));
 }
 
 std::vector<Status> Indexes::status() const {
@@ -271,7 +292,7 @@ std::vector<Status> Indexes::status() const {
                    .id = id,
                    .state = progress.is_dropped ? dropping : state,
                    .progress = progress_of(index),
-                   .counts = index.is_built() ? progress.counts : progress.passed});
+                   .counts = index.counts()});
   }
   if (!encrypts_) return out;
   for (const Bucket& bucket : epoch_->buckets()) {

@@ -44,6 +44,8 @@ class Indexes {
   /// Stores the progress and the counts that have changed. Returns false if the store refuses.
   bool save();
   [[nodiscard]] std::vector<Status> status() const;
+  /// Returns the size of a bucket's indexes. Dropped ones do not count.
+  [[nodiscard]] std::uint64_t bytes_of(BucketId bucket) const;
 
   /// Returns the indexes by their ids.
   [[nodiscard]] std::map<std::uint64_t, KeptIndex>& kept() { return kept_; }
@@ -53,7 +55,8 @@ class Indexes {
   struct Drafted {
     KeptIndex* index = nullptr;
     Counts change;
-    bool is_passed = false;  // the running build or scrub has passed the record
+    bool is_passed = false;       // the running build or scrub has passed the record
+    bool leaves_entries = false;  // the record is erased, but its entries stay
   };
 
   void load();

@@ -82,6 +82,14 @@ void KeptIndex::begin_erasing() {
   is_unsaved = true;
 }
 
+void KeptIndex::begin_scrub() {
+  if (!is_built()) return;
+  progress.phase = Phase::rewriting;
+  progress.next_key.clear();
+  progress.passed = {};
+  is_unsaved = true;
+}
+
 Write KeptIndex::progress_write() const {
   return {.space = Space::meta,
           .key = progress_key(progress.id),
@@ -100,8 +108,9 @@ Bytes KeptIndex::list_key(BytesView stored_key) const {
 }
 
 Counts KeptIndex::counts_of(BytesView stored_key, const Terms& terms) const {
-  std::size_t bytes = terms.all.size() *
-                      (prefix_bytes + limits::index_tail_bytes + entry_value_of(stored_key).size());
+  std::size_t bytes =
+      terms.all.size() * (entry_overhead_bytes + prefix_bytes + limits::index_tail_bytes +
+                          entry_value_of(stored_key).size());
   for (const Bytes& term : terms.all) bytes += secret.empty() ? term.size() : hashed_term_bytes;
   return {.entries = std::ssize(terms.all),
           .bytes = static_cast<std::int64_t>(bytes),

@@ -21,10 +21,16 @@ struct KeptIndex {
   const Index* definition = nullptr;
   Bytes secret = {};  ///< empty unless the terms are hashed
   bool is_unsaved = false;
+  std::int64_t unsaved_bytes = 0;  ///< the change of Counts::bytes since the progress was stored
 
   /// Returns true if each write of a record must update the entries.
   [[nodiscard]] bool follows_writes() const;
   [[nodiscard]] bool is_built() const { return progress.phase >= Phase::ready; }
+  [[nodiscard]] const Counts& counts() const {
+    return is_built() ? progress.counts : progress.passed;
+  }
+  /// Starts a scrub if the index is built.
+  void begin_scrub();
   /// Makes the shard erase all entries. It then builds the index anew, unless that is dropped.
   void begin_erasing();
   [[nodiscard]] Write progress_write() const;

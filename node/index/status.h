@@ -1,15 +1,19 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 
 #include "base/ids.h"
 
 namespace coterie::index {
 
+/// The table needs about this much for an entry, besides its key and its value.
+inline constexpr std::size_t entry_overhead_bytes = 18;
+
 /// What one index holds on one shard. Each copy of a record counts.
 struct Counts {
   std::int64_t entries = 0;
-  std::int64_t bytes = 0;    ///< of the entries, without the table's overhead
+  std::int64_t bytes = 0;    ///< the estimated size of the entries in the table
   std::int64_t missing = 0;  ///< records with a value, but without an entry
   std::int64_t wide = 0;     ///< records that each query must read (Terms::all)
 

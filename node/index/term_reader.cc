@@ -49,6 +49,14 @@ bool may_be_wide(std::size_t commas, std::size_t fields) {
   return terms > longest_terms_most;
 }
 
+std::size_t bytes_in(const std::vector<Bytes>& terms, const Index& index) {
+  constexpr std::size_t usual_entry_bytes = 64;  // without the term
+  std::size_t bytes = terms.size() * usual_entry_bytes;
+  if (index.form == TermForm::hashed) return bytes;
+  for (const Bytes& term : terms) bytes += term.size();
+  return bytes;
+}
+
 /// For a planted bug.
 bool has_newer_rival(const Record& record, const Sibling& sibling, bool is_merging) {
   return std::ranges::any_of(record.siblings, [&](const Sibling& other) {
@@ -119,6 +127,31 @@ FieldValues TermReader::fields_of(const wire::SiblingView& value, const Index& i
     }
   }
   return out;
+}
+
+std::size_t TermReader::entry_bytes(const Record& record, const Bucket& bucket) {
+  std::vector<const Index*> indexes;
+  indexes.reserve(bucket.indexes.size());
+  for (const Index& index : bucket.indexes) indexes.push_back(&index);
+  const std::vector<Terms> terms = terms_of(record, bucket, indexes);
+  std::size_t bytes = 0;
+  for (std::size_t i = 0; i < terms.size(); ++i) bytes += bytes_in(terms[i].all, *indexes[i]);
+  return bytes;
+}
+
+std::size_t TermReader::entry_bytes(BytesView text, const Bucket& bucket) {
+  json_.parse(text);
+  std::size_t bytes = 0;
+  for (const Index& index : bucket.indexes) {
+    const std::size_t fields = entry_fields(bucket, index);
+    const FieldValues values = parsed_fields(index, fields);
+    std::vector<Bytes> terms;
+    if (!has_too_many_terms(values, fields)) add_entry_terms(values, fields, terms);
+    make_set(terms);
+    bytes += bytes_in(terms, index);
+  }
+  json_.release();
+  return bytes;
 }
 
 Result<void> TermReader::check_value(BytesView value, const Bucket& bucket) {

@@ -33,6 +33,10 @@ class TermReader {
   [[nodiscard]] FieldValues fields_of(const wire::SiblingView& value, const Index& index);
   /// Checks that a new value does not have too many terms. Errors: too_large.
   [[nodiscard]] Result<void> check_value(BytesView value, const Bucket& bucket);
+  /// Estimates the size of a record's entries in all indexes of its bucket.
+  [[nodiscard]] std::size_t entry_bytes(const Record& record, const Bucket& bucket);
+  /// Does the same for a record that would have only this text.
+  [[nodiscard]] std::size_t entry_bytes(BytesView text, const Bucket& bucket);
 
  private:
   /// Returns the first `fields` fields of the parsed value.

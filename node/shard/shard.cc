@@ -617,6 +617,13 @@ std::vector<PartitionBytes> Shard::partition_bytes() const {
   std::erase_if(out, [this](const PartitionBytes& each) {
     return !view_->epoch->holds(options_.node, each.partition);
   });
+  const ShardCounts* counts = env_.store.counts();
+  if (counts == nullptr) return out;
+  for (PartitionBytes& each : out) {
+    for (const ShardCounts::Row& row : counts->rows(each.partition)) {
+      each.bytes += counts->index_share(row.bucket, row.sum.counts.bytes);
+    }
+  }
   return out;
 }
 

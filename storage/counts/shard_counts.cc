@@ -105,7 +105,7 @@ BucketId bucket_in_key(BytesView key) {
 
 ShardCounts::Sum ShardCounts::of(PartitionId partition, BucketId bucket,
                                  std::uint64_t flushes) const {
-  return sum_of(rows(partition), bucket, flushes);
+  return with_indexes(bucket, sum_of(rows(partition), bucket, flushes));
 }
 
 RecordCounts ShardCounts::total(BucketId bucket, std::uint64_t flushes) const {
@@ -113,7 +113,20 @@ RecordCounts ShardCounts::total(BucketId bucket, std::uint64_t flushes) const {
 }
 
 ShardCounts::Sum ShardCounts::of_shard(BucketId bucket, std::uint64_t flushes) const {
-  return sum_of(totals_, bucket, flushes);
+  return with_indexes(bucket, sum_of(totals_, bucket, flushes));
+}
+
+ShardCounts::Sum ShardCounts::with_indexes(BucketId bucket, Sum sum) const {
+  sum.living.counts.bytes += index_share(bucket, sum.living.counts.bytes);
+  return sum;
+}
+
+std::uint64_t ShardCounts::index_share(BucketId bucket, std::uint64_t record_bytes) const {
+  const std::uint64_t index_bytes = index_bytes_ ? index_bytes_(bucket) : 0;
+  const std::uint64_t all = index_bytes == 0 ? 0 : sum_of(totals_, bucket, 0).living.counts.bytes;
+  if (all == 0) return 0;
+  const double share = static_cast<double>(record_bytes) / static_cast<double>(all);
+  return static_cast<std::uint64_t>(share * static_cast<double>(index_bytes));
 }
 
 std::span<const ShardCounts::Row> ShardCounts::rows(PartitionId partition) const {

@@ -1,9 +1,11 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <set>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "base/bytes.h"
@@ -44,6 +46,14 @@ class ShardCounts {
   [[nodiscard]] Sum of_shard(BucketId bucket, std::uint64_t flushes) const;
   /// Returns the rows of a partition, sorted by bucket.
   [[nodiscard]] std::span<const Row> rows(PartitionId partition) const;
+
+  /// Sets the function that returns the size of a bucket's indexes on this shard. of(), total()
+  /// and of_shard() then include these bytes, but the rows do not.
+  void set_index_bytes(std::function<std::uint64_t(BucketId)> of_bucket) {
+    index_bytes_ = std::move(of_bucket);
+  }
+  /// Estimates the size of the index entries for `record_bytes` of a bucket's records.
+  [[nodiscard]] std::uint64_t index_share(BucketId bucket, std::uint64_t record_bytes) const;
 
   /// Writes only lower Weight::first_expiry_ms. To raise it, call the first function, read all of
   /// the bucket's records in the partition, and give their first expiry to the second one.
@@ -92,6 +102,7 @@ class ShardCounts {
     Rows rows = {};
   };
 
+  [[nodiscard]] Sum with_indexes(BucketId bucket, Sum sum) const;
   void replace_rows(PartitionId partition, Rows rows);
 
   std::vector<Partition> partitions_;
@@ -99,6 +110,7 @@ class ShardCounts {
   std::set<PartitionId> uncounted_;
   std::optional<Recount> recount_;
   PartitionId last_recounted_;
+  std::function<std::uint64_t(BucketId)> index_bytes_;
 };
 
 }  // namespace coterie

@@ -175,9 +175,10 @@ class Indexes(unittest.TestCase):
 
         # The backup's index replaces another one with its name.
         nodes.admin("index create orders by_customer --field town")
-        code, _, errors = run([ADMIN, "restore", f"{nodes.directory}/backups", "--bucket=orders",
-                               "--replace", *nodes.options, "--node", nodes.address(1, "admin")])
+        code, out, errors = run([ADMIN, "restore", f"{nodes.directory}/backups", "--bucket=orders",
+                                 "--replace", *nodes.options, "--node", nodes.address(1, "admin")])
         self.assertEqual(code, 0, errors)
+        self.assertRegex(out + errors, r'orders loses the index by_customer of \["town"\]')
         self.assertRegex(errors, "orders has lost this index.*by_customer.*town")
         wait_until(lambda: listed() == whole, "the restored index")
         orders.check(1)
@@ -229,6 +230,88 @@ class Indexes(unittest.TestCase):
         self.assertEqual(peer.terminate(), 0)
         self.assertEqual(cluster.files_with(peer, mail.encode()), [])
         self.assertNotEqual(cluster.files_with(peer, town.encode()), [])
+
+    def test_a_first_key_after_a_crash_erases_the_terms_of_a_dropped_index(self):
+        cluster = self.enterContext(SafeCluster(peers=1, partitions=16))
+        peer, = cluster.peers
+        cluster.start()
+        cluster.admin("index", "create", "default", "by_mail", "--field=mail", "--wait")
+        # So many entries keep the shard erasing until the kill. They are only in its log.
+        for key in range(20):
+            mails = [f"ann@{number}" for number in range(4000)]
+            self.tool(cluster, "put", str(key), json.dumps({"mail": mails}))
+        httpx.post(f"http://{peer.address('admin')}/v1/indexes", timeout=PATIENCE, trust_env=False,
+                   json={"action": "drop", "bucket": "default", "name": "by_mail",
+                         "confirmed": True}).raise_for_status()
+        peer.kill()
+        self.assertNotEqual(cluster.files_with(peer, b"ann@123"), [])
+        cluster.set_storage_keys(peer, os.urandom(32).hex())
+        cluster.start()
+        wait_until(lambda: peer.metric("coterie_store_encryption") == 2, "all is encrypted")
+        self.assertEqual(peer.terminate(), 0)
+        self.assertEqual(cluster.files_with(peer, b"ann@123"), [])
+
+    def test_a_restore_shows_no_terms_that_the_operator_has_hidden_since(self):
+        cluster = self.enterContext(SafeCluster(peers=1, partitions=16))
+        peer, = cluster.peers
+        cluster.set_storage_keys(peer, os.urandom(32).hex())
+        cluster.start()
+        self.tool(cluster, "put", "ann", '{"kept": "a", "hidden": "b", "dropped": "c", "new": "d"}')
+
+        def create(name, form):
+            cluster.admin("index", "create", "default", name, "--field", name, form, "--wait")
+
+        for name in ("kept", "hidden", "dropped"):
+            create(name, "--plain-terms")
+        cluster.admin("backup", cluster.path("backups"))
+        for name in ("hidden", "dropped"):
+            cluster.admin("index", "drop", "default", name, "--yes")
+        create("hidden", "--equal-only")
+        create("new", "--equal-only")
+        for how in ("--as=copy", "--replace"):
+            cluster.admin("restore", cluster.path("backups"), "--bucket=default", how)
+        forms = {bucket["name"]: {index["name"]: index["terms"] for index in bucket["indexes"]}
+                 for bucket in peer.get("/v1/ring")["buckets"]}
+        self.assertEqual(forms["copy"], {"kept": "shown", "hidden": "hashed", "dropped": "plain"})
+        self.assertEqual(forms["default"], forms["copy"] | {"new": "hashed"})
+        self.assertEqual(self.tool(cluster, "find", "new", "d", "--count"), "1\n")
+
+    def test_entries_count_for_size_limits_and_plans(self):
+        nodes = self.enterContext(LocalNodes("--nodes 3", ["full", "cache"]))
+        client = self.enterContext(
+            coterie.Client(nodes.address(1), discover=False, timeout=PATIENCE))
+        full, cache = client.bucket("full", w="all"), client.bucket("cache", w="all")
+        numbers = json.dumps(list(range(200)))  # 900 bytes, with 12 kB of entries
+
+        def listed(name):
+            return next(bucket for bucket in nodes.admin("bucket list")["buckets"]
+                        if bucket["name"] == name)
+
+        for name, evict in (("full", "none"), ("cache", "lru")):
+            nodes.admin(f"index create {name} by_number --members --wait")
+            nodes.admin(f"bucket set {name} --max-size 1MB --evict {evict}")
+        # The records share a partition key, so the same shard decides all these puts.
+        full.put("one", "x" * len(numbers), sort_key="flat")
+        with self.assertRaisesRegex(coterie.Error, "has reached its limit"):
+            for key in range(200):
+                full.put("one", numbers, sort_key=str(key))
+        self.assertGreater(key, 60)
+        nodes.admin("bucket set full --max-size 500kB")
+        with self.assertRaisesRegex(coterie.Error, "has reached its limit"):
+            full.put("one", numbers, sort_key="flat")
+        full.put("one", numbers.replace("199", "777"), sort_key="0")
+        full.put("one", "[1, 2]", sort_key="flat")
+
+        for key in range(200):
+            cache.put(str(key), numbers)
+        wait_until(lambda: listed("cache")["keys"] < 85, "evictions")
+        self.assertGreater(listed("cache")["keys"], 50)
+
+        nodes.local("start --nodes 4 --free-ports")
+        nodes.admin(f"join {nodes.address(4, 'gossip')}")
+        wait_until(lambda: nodes.admin("plan")["plan"]["bytes"] > 400_000, "entries in the plan")
+        nodes.admin("index drop full by_number --yes")
+        wait_until(lambda: listed("full")["bytes"] < 200_000, "the size without the index")
 
     def test_a_node_of_an_earlier_release_must_be_upgraded_first(self):
         try:

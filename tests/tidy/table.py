@@ -143,7 +143,7 @@ ARROWS = {
                            "node/shard/copies"),
     "node/shard/quorum_reads": (*SHARD, "node/registers", "node/replica", "node/service",
                                 "node/shard/copies"),
-    "node/shard/sizes": (*SHARD, "storage/merging", "node/shard/copies"),
+    "node/shard/sizes": (*SHARD, "storage/merging", "node/index", "node/shard/copies"),
     "node/shard/snapshots": (*SHARD, "node/registers", "node/replica", "node/service",
                              "node/shard/copies"),
     "node/shard/upkeep": (*SHARD, "node/replica", "node/service", "node/shard/copies",

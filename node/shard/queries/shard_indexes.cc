@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/planted.h"
+#include "storage/counts/shard_counts.h"
 
 namespace coterie::queries {
 namespace {
@@ -43,6 +44,13 @@ ShardIndexes::ShardIndexes(Parts parts)
       }) {
   parts_.held.writer().set_indexes(indexes_);
   indexes_.set_work_handler([this] { wake(); });
+  if (ShardCounts* counts = parts_.store.counts()) {
+    counts->set_index_bytes([this](BucketId bucket) { return indexes_.bytes_of(bucket); });
+  }
+}
+
+ShardIndexes::~ShardIndexes() {
+  if (ShardCounts* counts = parts_.store.counts()) counts->set_index_bytes({});
 }
 
 void ShardIndexes::set_epoch(std::shared_ptr<const Epoch> epoch) {

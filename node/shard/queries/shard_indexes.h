@@ -31,6 +31,9 @@ class ShardIndexes {
   };
 
   explicit ShardIndexes(Parts parts);
+  ShardIndexes(const ShardIndexes&) = delete;
+  ShardIndexes& operator=(const ShardIndexes&) = delete;
+  ~ShardIndexes();
 
   /// Call this before the feeds and the copies get the epoch.
   void set_epoch(std::shared_ptr<const Epoch> epoch);

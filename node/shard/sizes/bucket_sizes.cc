@@ -7,6 +7,7 @@
 #include "base/text/byte_sizes.h"
 #include "base/wire/error_texts.h"
 #include "base/wire/merging.h"
+#include "node/index/term_reader.h"
 #include "node/shard/sizes/limits.h"
 #include "storage/merging/draft.h"
 #include "storage/records/record.h"
@@ -50,18 +51,34 @@ bool adds_data(const merging::Operation& operation, merging::Draft& draft) {
   }
 }
 
-bool adds_data(const wire::Put& put, const Record& stored, Resolver resolver) {
+/// Returns true if a text and its index entries need more space than the stored values and theirs.
+bool outgrows(BytesView text, const Record& stored, const Bucket& bucket) {
+  if (bucket.indexes.empty()) return false;
+  index::TermReader terms;
+  std::size_t bytes = terms.entry_bytes(stored, bucket);
+  for (const Sibling& sibling : stored.siblings) {
+    bytes += bucket.is_merging() ? merging::element_of(sibling).body.size() : sibling.value.size();
+  }
+  return text.size() + terms.entry_bytes(text, bucket) > bytes;
+}
+
+bool adds_data(const wire::Put& put, const Record& stored, const Bucket& bucket) {
   if (put.is_change) {
     const auto change = merging::decode_change(put.value);
+    if (!change) return false;
     merging::Draft draft(stored);
-    return change && std::ranges::any_of(change->operations, [&draft](const auto& operation) {
-             return adds_data(operation, draft);
-           });
+    std::optional<BytesView> text;
+    for (const merging::Operation& operation : change->operations) {
+      if (adds_data(operation, draft)) return true;
+      if (operation.verb == merging::Verb::set_text) text = operation.text;
+    }
+    return text && outgrows(*text, stored, bucket);
   }
-  if (resolver == Resolver::siblings && put.context.empty()) return true;
+  if (bucket.resolver == Resolver::siblings && put.context.empty()) return true;
   std::size_t bytes = 0;
   for (const Sibling& sibling : stored.siblings) bytes += sibling.value.size();
-  return put.value.size() > bytes || std::ranges::all_of(stored.siblings, &Sibling::is_delete);
+  return put.value.size() > bytes || std::ranges::all_of(stored.siblings, &Sibling::is_delete) ||
+         outgrows(put.value, stored, bucket);
 }
 
 }  // namespace
@@ -144,7 +161,7 @@ Result<void> BucketSizes::check_put(BytesView key, const wire::Put& put) {
   const auto stored = store_.read(Space::records, key);
   Record record;
   if (stored && stored->value) record = decode_record(key, *stored->value).value_or(Record());
-  if (!adds_data(put, record, epoch_->bucket(put.key.bucket)->resolver)) return {};
+  if (!adds_data(put, record, *epoch_->bucket(put.key.bucket))) return {};
   return std::unexpected(*std::move(refused));
 }
 

@@ -55,7 +55,7 @@ TEST_CASE("entries and counts follow overwrites, deletes and erasures, also of l
     const auto has = [&store](std::int64_t entries, std::int64_t missing) {
       std::size_t bytes = 0;
       for (const auto& [key, value] : store.copy.contents(Space::hints)) {
-        if (key[prefix_bytes - 1] == 'e') bytes += key.size() + value.size();
+        if (key[prefix_bytes - 1] == 'e') bytes += key.size() + value.size() + entry_overhead_bytes;
       }
       return store.keys_in(Section::entries) == static_cast<std::size_t>(entries) &&
              store.copy.counts() == Counts{entries, static_cast<std::int64_t>(bytes), missing, 0};
@@ -76,6 +76,43 @@ TEST_CASE("entries and counts follow overwrites, deletes and erasures, also of l
     CHECK(has(0, 0));
     CHECK(store.copy.contents(Space::hints).empty());
   }
+}
+
+TEST_CASE("a crash leaves the size of an index nearly right") {
+  Shop store;
+  for (int i = 0; i < 600; ++i) store.put(std::to_string(i), {"[1,2,3,4,5,6,7,8]"});
+  REQUIRE(store.copy.indexes().save());
+  for (int i = 0; i < 300; ++i) store.put(std::to_string(i), {});
+  const auto bytes = static_cast<double>(store.copy.indexes().bytes_of(shop));
+  CHECK(bytes > 100'000);
+  store.copy.restart();
+  CHECK(static_cast<double>(store.copy.indexes().bytes_of(shop)) ==
+        doctest::Approx(bytes).epsilon(0.01));
+  store.copy.learn(without_index(store.copy.epoch()));
+  CHECK(store.copy.indexes().bytes_of(shop) == 0);
+}
+
+TEST_CASE("the entries that a large batch of erasures leaves behind go by themselves") {
+  Shop store;
+  Bytes numbers = "[0";
+  for (std::size_t i = 1; i < limits::index_terms; ++i) numbers += "," + std::to_string(i);
+  std::vector<Write> erasures;
+  for (std::size_t i = 0; i < limits::index_erasures_a_batch / limits::index_terms + 2; ++i) {
+    store.put(std::to_string(i), {numbers + "]"});
+    const Bytes key = key_for(std::to_string(i));
+    const auto digest = peek_digest(key, store.copy.record_at(key));
+    erasures.push_back({.key = key, .old_leaf_hash = leaf_hash(key, digest.value_or(0))});
+  }
+  std::vector<Write> batch = erasures;
+  store.copy.indexes().draft(erasures, batch);
+  REQUIRE(store.copy.store.append(batch));
+  store.copy.indexes().confirm();
+  CHECK(store.keys_in(Section::entries) > 0);
+  CHECK(store.copy.indexes().bytes_of(shop) == 0);
+  store.copy.restart();
+  store.copy.finish();
+  CHECK(store.copy.contents(Space::hints).empty());
+  CHECK(store.copy.counts() == Counts());
 }
 
 TEST_CASE("a build answers no query, and goes on after a restart where it was") {
