@@ -25,7 +25,8 @@ export function clearRecords() {
 function indexView({name, fields, state, progress, entries, bytes: size, missing}) {
   // The cluster no longer knows the name and the fields of a dropped index.
   const title = name === "" ? "(dropped)"
-    : [el("code", {}, visible(name)), " on ", visible(fields.join(", "))];
+    : [el("code", {}, visible(name)), " on ",
+      fields[0] === "." ? "members" : visible(fields.join(", "))];
   return el("div", {class: "index"}, title, " ",
     state && pill(state === "building" ? `building ${percent(progress)}` : state,
       INDEX_TONES[state]),
@@ -42,10 +43,14 @@ function bucketRow(bucket, reports) {
     (reports?.filter(index => index.bucket === name) ?? bucket.indexes).map(indexView)];
 }
 
+/** Puts the Redis databases last, because most of them are usually empty. */
+const inOrder = buckets => [...buckets].sort((one, other) =>
+  (one.redis_database ?? -1) - (other.redis_database ?? -1));
+
 const bucketTable = (buckets, reports) => (buckets.length === 0
   ? empty("You have the role read for no bucket.")
   : table({Bucket: "name", Kind: "", Resolver: "", Quorums: "", Indexes: "words"},
-    buckets.map(bucket => bucketRow(bucket, reports))));
+    inOrder(buckets).map(bucket => bucketRow(bucket, reports))));
 
 /** Returns a parameter of the address as bytes in the form of the HTTP port. */
 function bytesIn(asked, name) {
@@ -85,7 +90,9 @@ function searchForm(bucket, asked) {
     const values = typed.getAll("value");
     const gap = values.indexOf("");
     if (gap >= 0 && values.slice(gap).some(Boolean)) {
-      fill(hint, el("span", {class: "bad"}, "A field needs values for the fields before it."));
+      const {fields} = bucket.indexes.find(({name}) => name === choice.value);
+      fill(hint, el("span", {class: "bad"},
+        `Give a value for ${visible(fields[gap])}, because a later field has one.`));
       return;
     }
     // The input field cannot hold all bytes, so an unchanged text stands for the same key.
