@@ -8,6 +8,7 @@
 
 #include "base/env/posix/system.h"
 #include "base/limits.h"
+#include "base/text/base64.h"
 #include "client/tool/bulk/export.h"
 #include "client/tool/bulk/redis_export.h"
 #include "client/tool/commands.h"
@@ -33,8 +34,12 @@ class Printer {
         shape_(arguments.shape),
         limit_(arguments.limit) {}
 
+  /// Adds each record's context to its lines, which must be JSON.
+  void show_contexts() { context_.emplace(); }
+
   void print(client::ScanRecord record) {
     if (record.siblings.empty() || is_at_limit()) return;
+    if (context_) context_ = to_base64(record.context.bytes());
     ++records_;
     if (shape_ == client::RangeShape::keys) return print_keys(record);
     if (record.siblings.size() > 1) ++with_siblings_;
@@ -80,6 +85,7 @@ class Printer {
   }
 
   void write(std::string line) {
+    if (context_) line.insert(line.size() - 1, R"(,"context":")" + *context_ + '"');
     line.push_back('\n');
     // If the first key looks like a byte-order mark or the header of a compressed file, print an
     // empty line first, so that `import` does not misdetect the file type. `import` ignores empty
@@ -91,6 +97,7 @@ class Printer {
   Format format_;
   client::RangeShape shape_;
   std::uint32_t limit_;
+  std::optional<std::string> context_;  // of the current record, in base64
   bool is_at_begin_ = true;
   std::uint64_t records_ = 0;
   std::uint64_t with_siblings_ = 0;
@@ -251,6 +258,9 @@ Exit run_export(const Arguments& arguments, client::Client& client) {
 
 Exit run_find(const Arguments& arguments, client::Client& client) {
   Printer printer(arguments);
+  // A write with a context replaces the values, so only a reader of these values gets it.
+  if (arguments.json && !arguments.format && arguments.shape == client::RangeShape::records)
+    printer.show_contexts();
   const SystemClock clock;
   const Instant begun = clock.now();
   const auto failure = print_matches(arguments, client, printer);
