@@ -29,8 +29,9 @@ std::string fault_of_field(const Index& index, const std::string& field) {
   if (field == whole_value_field) {
     return index.fields.size() == 1 ? "" : "an index of whole values or members has no other field";
   }
+  if (field.contains(',')) return "the field " + field + " has a comma; give each field by itself";
   if (field.starts_with('.') || field.ends_with('.') || field.contains("..") ||
-      field.starts_with("$.") || field.contains("[]") || field.contains("[*]")) {
+      field.starts_with("$.") || field.contains('[')) {
     return "the field " + field +
            " is no path; write names with dots between them, such as items.sku, also for arrays";
   }
@@ -127,8 +128,9 @@ Result<void> create_index(EpochContents& next, std::string_view bucket, Index in
       same->form = index.form;
       return {};
     }
-    return fail(ErrorCode::refused, "bucket " + std::string(bucket) + " has an index " +
-                                        index.name + " already; to change it, drop it first");
+    return fail(ErrorCode::refused,
+                "bucket " + std::string(bucket) + " has an index " + index.name +
+                    " already; to change it, create one with another name, and then drop this one");
   }
   std::size_t all = 0;
   // A restore has its own allowance, because its buckets may replace the present ones.

@@ -123,6 +123,8 @@ class Indexes(unittest.TestCase):
         nodes.admin("bucket create locks --kind linearizable")
         nodes.admin(CREATE + " --wait")
         for words, why in (("orders other --field items[].name", r"items\[\]\.name is no path"),
+                           ("orders other --field items[0]", "is no path"),
+                           ("orders other --field town,street", "town,street has a comma"),
                            ("orders by_customer --field name", "by_customer already"),
                            ("locks by_holder --field holder", "locks is linearizable")):
             with self.assertRaisesRegex(AssertionError, why):
@@ -178,7 +180,7 @@ class Indexes(unittest.TestCase):
         code, out, errors = run([ADMIN, "restore", f"{nodes.directory}/backups", "--bucket=orders",
                                  "--replace", *nodes.options, "--node", nodes.address(1, "admin")])
         self.assertEqual(code, 0, errors)
-        self.assertRegex(out + errors, r'orders loses the index by_customer of \["town"\]')
+        self.assertRegex(out + errors, r"orders loses the index by_customer \(town\)")
         self.assertRegex(errors, "orders has lost this index.*by_customer.*town")
         wait_until(lambda: listed() == whole, "the restored index")
         orders.check(1)
@@ -274,7 +276,9 @@ class Indexes(unittest.TestCase):
                  for bucket in peer.get("/v1/ring")["buckets"]}
         self.assertEqual(forms["copy"], {"kept": "shown", "hidden": "hashed", "dropped": "plain"})
         self.assertEqual(forms["default"], forms["copy"] | {"new": "hashed"})
-        self.assertEqual(self.tool(cluster, "find", "new", "d", "--count"), "1\n")
+        found = json.loads(self.tool(cluster, "find", "new", "d", "--json"))
+        read = json.loads(self.tool(cluster, "get", "ann", "--json"))
+        self.assertEqual((found["key"], found["context"]), ("ann", read["context"]))
 
     def test_entries_count_for_size_limits_and_plans(self):
         nodes = self.enterContext(LocalNodes("--nodes 3", ["full", "cache"]))
@@ -288,8 +292,10 @@ class Indexes(unittest.TestCase):
                         if bucket["name"] == name)
 
         for name, evict in (("full", "none"), ("cache", "lru")):
-            nodes.admin(f"index create {name} by_number --members --wait")
             nodes.admin(f"bucket set {name} --max-size 1MB --evict {evict}")
+            with self.assertRaisesRegex(AssertionError, "(?s)count for the size limit.*--yes"):
+                nodes.admin(f"index create {name} by_number --members")
+            nodes.admin(f"index create {name} by_number --members --wait --yes")
         # The records share a partition key, so the same shard decides all these puts.
         full.put("one", "x" * len(numbers), sort_key="flat")
         with self.assertRaisesRegex(coterie.Error, "has reached its limit"):

@@ -139,6 +139,24 @@ std::expected<Json, int> wait_for_index(const Options& options, const IndexOptio
   }
 }
 
+/// Asks for a confirmation if the entries of the new index count for a size limit.
+int confirm_growth(const Options& options, const IndexOptions& own) {
+  if (own.is_sure) return exit_well;
+  const auto ring = ask(options, buckets_path);
+  if (!ring) return ring.error();
+  const Json known = Json::parse(ring->body);
+  for (const auto& each : known.at("buckets")) {
+    if (each.at("name") != own.bucket || each.value("max_bytes", Json(0)) == 0) continue;
+    const std::string warning = "the entries of an index count for the size limit of the bucket " +
+                                own.bucket + ", which may then " +
+                                (each.at("evict") == "none" ? "refuse writes" : "evict records") +
+                                ".\n";
+    return confirm_by_name(
+        options, {.warning = warning, .verb = "create", .thing = "index", .name = own.name});
+  }
+  return exit_well;
+}
+
 int run_index_create(const Options& options, const IndexOptions& own) {
   // The node says why it has no such indexes.
   const bool is_refused = own.is_unique || own.is_full_text;
@@ -148,6 +166,7 @@ int run_index_create(const Options& options, const IndexOptions& own) {
   if (own.is_equal_only && own.shows_terms) {
     return usage_error(options, "--equal-only does not go with --plain-terms");
   }
+  if (const int code = confirm_growth(options, own); code != exit_well) return code;
   Json order = {{"bucket", own.bucket}, {"name", own.name}, {"fields", own.fields}};
   if (own.has_members) order["fields"].push_back(whole_value_field);
   order["terms"] = own.is_equal_only ? "hashed" : own.shows_terms ? "shown" : "plain";
@@ -228,7 +247,8 @@ void declare_index(OptionList& list, IndexOptions& own) {
                 "not supported; make a unique name a key in a linearizable bucket");
   list.add_flag("--text", own.is_full_text,
                 "not supported; to find words, store them in an array and index that field");
-  list.add_flag("--yes", own.is_sure, "for drop: do not ask for a confirmation");
+  list.add_flag("--yes", own.is_sure,
+                "do not ask before a drop, or before indexing a bucket that has a size limit");
 }
 
 }  // namespace

@@ -297,9 +297,8 @@ class RestoreSteps {
       has_number |= note_database(*name, present, restored);
     }
     for (std::size_t i = 0; i < names_.size(); ++i) {
-      for (const auto& change : index_changes({description_, buckets_[i], names_[i]}, ring)) {
-        checks_.note(change);
-      }
+      const RestoredIndexes indexes = restored_indexes(restored_bucket(i, ring), asked->body);
+      for (const std::string& change : indexes.changes) checks_.note(change);
     }
     if (copies_database_ && !has_number) {
       checks_.note("the bucket " + own_.new_name +
@@ -403,8 +402,9 @@ class RestoreSteps {
             "max_requests_per_second", "max_bytes_per_second"}) {
         if (knows(setting)) order[setting] = buckets_[i].value(setting, Json());
       }
-      const Json indexes = restored_indexes({description_, buckets_[i], names_[i]}, ring);
-      if (!indexes.empty() && knows("indexes")) order["indexes"] = indexes.dump();
+      const std::string indexes =
+          restored_indexes(restored_bucket(i, ring), asked->body).definitions;
+      if (!indexes.empty() && knows("indexes")) order["indexes"] = indexes;
       if (const int code = give_order(order); code != exit_well) return code;
     }
     wait_for_others(options_);
@@ -463,6 +463,13 @@ class RestoreSteps {
       }
     }
     return exit_well;
+  }
+
+  [[nodiscard]] RestoredBucket restored_bucket(std::size_t index, const Json& ring) const {
+    return {
+        .saved = buckets_[index].dump(),
+        .name = names_[index],
+        .is_of_this_cluster = ring.at("cluster").at("id") == description_.at("cluster").at("id")};
   }
 
   [[nodiscard]] Json staging_order(std::size_t index, std::uint32_t replicas) const {

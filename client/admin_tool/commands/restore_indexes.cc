@@ -2,8 +2,11 @@
 
 #include <algorithm>
 
+#include <nlohmann/json.hpp>
+
 #include "base/index_limits.h"
 #include "client/admin_tool/commands/backup_parts.h"
+#include "ring/index.h"
 
 namespace coterie::admin_tool {
 namespace {
@@ -30,20 +33,23 @@ bool is_hashed(const Json* index) {
 }
 
 std::string index_words(const Json& index) {
-  const char* option =
-      index.at("terms") == "shown" ? "with --plain-terms" : "without --plain-terms";
-  return index.at("name").get<std::string>() + " of " + index.at("fields").dump() + ", " +
-         (is_hashed(&index) ? "with --equal-only" : option);
+  std::string fields;
+  for (const Json& each : index.at("fields")) {
+    fields += (fields.empty() ? "" : ", ") + each.get<std::string>();
+  }
+  const char* option = index.at("terms") == "shown" ? " with --plain-terms" : "";
+  return index.at("name").get<std::string>() + " (" +
+         (fields == whole_value_field ? "members" : fields) + ")" +
+         (is_hashed(&index) ? " with --equal-only" : option);
 }
 
-}  // namespace
-
-Json restored_indexes(const RestoredBucket& bucket, const Json& ring) {
+Json indexes_after_restore(const RestoredBucket& bucket, const Json& ring) {
+  const Json in_backup = Json::parse(bucket.saved);
   const Json present = indexes_in(ring, bucket.name);
-  const bool is_same_cluster = ring.at("cluster").at("id") == bucket.backup.at("cluster").at("id");
   // With --as, the bucket from which the backup was made has another name.
-  const Json original = is_same_cluster ? indexes_in(ring, bucket.saved.at("name")) : present;
-  Json out = bucket.saved.value("indexes", Json::array());
+  const Json original =
+      bucket.is_of_this_cluster ? indexes_in(ring, in_backup.at("name")) : present;
+  Json out = in_backup.value("indexes", Json::array());
   for (Json& saved : out) {
     // A restore must not make terms readable that the operator has hidden or dropped since.
     const Json* now = namesake_in(original, saved);
@@ -51,11 +57,11 @@ Json restored_indexes(const RestoredBucket& bucket, const Json& ring) {
       saved["terms"] = "hashed";
     } else if (now != nullptr && now->at("fields") == saved["fields"]) {
       saved["terms"] = now->at("terms");
-    } else if (is_same_cluster && saved["terms"] == "shown") {
+    } else if (bucket.is_of_this_cluster && saved["terms"] == "shown") {
       saved["terms"] = "plain";
     }
   }
-  if (bucket.saved.value("kind", "") == "linearizable") return out;
+  if (in_backup.value("kind", "") == "linearizable") return out;
   for (const Json& each : present) {
     if (out.size() < limits::indexes_a_bucket && namesake_in(out, each) == nullptr) {
       out.push_back(each);
@@ -64,16 +70,20 @@ Json restored_indexes(const RestoredBucket& bucket, const Json& ring) {
   return out;
 }
 
-std::vector<std::string> index_changes(const RestoredBucket& bucket, const Json& ring) {
-  std::vector<std::string> out;
+}  // namespace
+
+RestoredIndexes restored_indexes(const RestoredBucket& bucket, const std::string& ring) {
+  RestoredIndexes out;
   const auto note_others = [&](const Json& some, const Json& known, const char* verb) {
     for (const Json& each : some) {
       if (std::find(known.begin(), known.end(), each) != known.end()) continue;
-      out.push_back("the bucket " + bucket.name + verb + index_words(each));
+      out.changes.push_back("the bucket " + bucket.name + verb + index_words(each));
     }
   };
-  const Json present = indexes_in(ring, bucket.name);
-  const Json restored = restored_indexes(bucket, ring);
+  const Json document = Json::parse(ring);
+  const Json present = indexes_in(document, bucket.name);
+  const Json restored = indexes_after_restore(bucket, document);
+  if (!restored.empty()) out.definitions = restored.dump();
   note_others(present, restored, " loses the index ");
   note_others(restored, present, " gets the index ");
   return out;

@@ -23,6 +23,7 @@ Error refusal_of(const Bucket& bucket) {
   std::string text = bucket.name + " has reached its limit of " + size_text(bucket.max_bytes) +
                      " (" + std::to_string(bucket.max_bytes) + " bytes)";
   if (bucket.eviction == Eviction::expiring) text += ", and too few of its keys expire";
+  if (!bucket.indexes.empty()) text += "; its indexes count, too";
   text += "; delete data, or run `cluster-admin bucket set " + bucket.name +
           "` with a higher --max-size or with --evict lru";
   return wire::error_with(ErrorReason::bucket_full, text);
