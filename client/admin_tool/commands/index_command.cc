@@ -141,12 +141,13 @@ std::expected<Json, int> wait_for_index(const Options& options, const IndexOptio
 
 /// Asks for a confirmation if the entries of the new index count for a size limit.
 int confirm_growth(const Options& options, const IndexOptions& own) {
-  if (own.is_sure) return exit_well;
+  if (own.is_sure || own.is_unique || own.is_full_text) return exit_well;
   const auto ring = ask(options, buckets_path);
   if (!ring) return ring.error();
   const Json known = Json::parse(ring->body);
   for (const auto& each : known.at("buckets")) {
     if (each.at("name") != own.bucket || each.value("max_bytes", Json(0)) == 0) continue;
+    if (each.at("kind") == "linearizable") break;  // the node refuses the index
     const std::string warning = "the entries of an index count for the size limit of the bucket " +
                                 own.bucket + ", which may then " +
                                 (each.at("evict") == "none" ? "refuse writes" : "evict records") +

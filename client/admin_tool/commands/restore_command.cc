@@ -191,7 +191,8 @@ class RestoreSteps {
     for (const auto step :
          {&Self::delete_leftovers, &Self::stage, &Self::check_alone, &Self::warn_of_high_revisions,
           &Self::warn_of_lost_settings, &Self::fill, &Self::delete_leftovers, &Self::check_empty,
-          &Self::compare_files_again, &Self::add_accounts, &Self::finish}) {
+          &Self::compare_files_again, &Self::check_shown_indexes, &Self::add_accounts,
+          &Self::finish}) {
       if (const int code = (this->*step)(); code != exit_well) {
         clean_up();
         return code;
@@ -402,12 +403,28 @@ class RestoreSteps {
             "max_requests_per_second", "max_bytes_per_second"}) {
         if (knows(setting)) order[setting] = buckets_[i].value(setting, Json());
       }
-      const std::string indexes =
-          restored_indexes(restored_bucket(i, ring), asked->body).definitions;
-      if (!indexes.empty() && knows("indexes")) order["indexes"] = indexes;
+      const RestoredIndexes indexes = restored_indexes(restored_bucket(i, ring), asked->body);
+      if (!indexes.definitions.empty() && knows("indexes")) order["indexes"] = indexes.definitions;
+      for (const std::string& each : indexes.shown) shown_indexes_.emplace_back(i, each);
       if (const int code = give_order(order); code != exit_well) return code;
     }
     wait_for_others(options_);
+    return exit_well;
+  }
+
+  /// Refuses if the operator has dropped an index with readable terms since stage().
+  int check_shown_indexes() {
+    if (shown_indexes_.empty()) return exit_well;
+    const auto asked = ask(options_, buckets_path);
+    if (!asked) return asked.error();
+    const Json ring = Json::parse(asked->body);
+    for (const auto& [at, staged] : shown_indexes_) {
+      const RestoredIndexes now = restored_indexes(restored_bucket(at, ring), asked->body);
+      if (std::ranges::count(now.shown, staged) != 0) continue;
+      return complain(options_, exit_degraded,
+                      "the index " + staged + " was dropped during the restore of " + names_[at] +
+                          ", which would bring it back.\n" + restore_again);
+    }
     return exit_well;
   }
 
@@ -553,6 +570,8 @@ class RestoreSteps {
   std::vector<Json> buckets_;
   bool copies_database_ = false;    // true if --as gives a Redis database a new name
   std::vector<std::string> names_;  // the final name of each bucket in buckets_
+  /// The staged indexes with --plain-terms, each with its bucket's place in buckets_.
+  std::vector<std::pair<std::size_t, std::string>> shown_indexes_;
   std::uint64_t records_ = 0;
 };
 

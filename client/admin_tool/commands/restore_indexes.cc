@@ -84,6 +84,9 @@ RestoredIndexes restored_indexes(const RestoredBucket& bucket, const std::string
   const Json present = indexes_in(document, bucket.name);
   const Json restored = indexes_after_restore(bucket, document);
   if (!restored.empty()) out.definitions = restored.dump();
+  for (const Json& each : restored) {
+    if (each.at("terms") == "shown") out.shown.push_back(index_words(each));
+  }
   note_others(present, restored, " loses the index ");
   note_others(restored, present, " gets the index ");
   return out;

@@ -19,6 +19,7 @@ struct RestoredIndexes {
   /// text is empty if there are none.
   std::string definitions;
   std::vector<std::string> changes;  ///< a sentence for each index that is added or removed
+  std::vector<std::string> shown;    ///< describes each index with --plain-terms
 };
 
 /// `ring` is the cluster's document /v1/ring.
