@@ -280,6 +280,28 @@ class Indexes(unittest.TestCase):
         read = json.loads(self.tool(cluster, "get", "ann", "--json"))
         self.assertEqual((found["key"], found["context"]), ("ann", read["context"]))
 
+    def test_a_restore_stops_if_an_index_with_readable_terms_is_dropped_meanwhile(self):
+        nodes, orders = self.local("--nodes 1", "orders", 10)
+        nodes.admin(CREATE + " --plain-terms --wait")
+        with orders.client(1) as client:
+            for number in range(100):  # these take ten seconds to restore
+                client.bucket("orders").put(f"picture {number}", os.urandom(100_000))
+        nodes.admin(f"backup {nodes.directory}/backups")
+
+        def buckets():
+            ring = httpx.get(f"http://{nodes.address(1, 'admin')}/v1/ring", timeout=PATIENCE,
+                             trust_env=False).json()
+            return [bucket["name"] for bucket in ring["buckets"] if bucket["indexes"]]
+
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            restore = pool.submit(nodes.admin, f"restore {nodes.directory}/backups --replace "
+                                               "--bucket=orders --rate=1")
+            wait_until(lambda: len(buckets()) == 2, "the staging bucket")
+            nodes.admin("index drop orders by_customer --yes")
+            with self.assertRaisesRegex(AssertionError, "by_customer.*dropped during the restore"):
+                restore.result()
+        self.assertEqual(buckets(), [])
+
     def test_entries_count_for_size_limits_and_plans(self):
         nodes = self.enterContext(LocalNodes("--nodes 3", ["full", "cache"]))
         client = self.enterContext(
