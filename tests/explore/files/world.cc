@@ -35,7 +35,7 @@ class Indexes {
  public:
   Indexes() {
     change(first, [this](registers::Draft& draft) {
-      Index index(draft);
+      s3::Index index(draft);
       for (std::uint64_t salt = 0; salt < ids.size(); ++salt) ids[salt] = index.new_id(salt);
       index.head().is_open = true;
       check(index.finish().has_value(), "the head is stored");
@@ -61,7 +61,7 @@ class Indexes {
     const auto [known, is_new] = silenced_.try_emplace({index, upload}, index);
     if (is_new) {
       change(known->second, [&](registers::Draft& draft) {
-        Index records(draft);
+        s3::Index records(draft);
         auto open = records.get<OpenUpload>(Kind::open, ids[upload]);
         if (!open || open->is_given_up) return;
         open->time_ms = records.now_ms() - silence_ms;
