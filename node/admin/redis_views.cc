@@ -116,12 +116,6 @@ Result<InnerAnswer> with_elements(const ReadRange& read, const redis::Head& head
            std::to_string(is_string ? limits::admin_redis_chunks : limits::admin_redis_elements));
   if (!answer || answer->status != 200) return answer;
   const Json page = Json::parse(answer->body);
-  for (const Json& record : page.at("records")) {
-    // A cursor points into the object that the key had when the first page was read.
-    if (bytes_in(record.at("sort_key")).starts_with(prefix)) continue;
-    return fail(ErrorCode::refused,
-                "the key has been replaced since the first page; read it again from the start");
-  }
   if (is_string) {
     out["values"][0]["value"] = text_of_chunks(head, page.at("records"));
   } else {
@@ -178,7 +172,11 @@ Result<InnerAnswer> read_redis_key(const ReadRange& read, std::span<const KeyLay
     auto out = redis_views::key_of_head(*head, stored);
     if (head->text) return InnerAnswer{.status = 200, .context = {}, .body = out.dump()};
     if (!cursor.empty()) range += "&cursor=" + percent_encoded(cursor);
-    return redis_views::with_elements(read, *head, std::move(out), range);
+    answer = redis_views::with_elements(read, *head, std::move(out), range);
+    if (cursor.empty() || !answer || answer->status != 400) return answer;
+    // A cursor points into the object that the key had when the first page was read.
+    return fail(ErrorCode::refused,
+                "the key has been replaced since the first page; read it again from the start");
   }
   return fail(ErrorCode::not_found, "there is no such Redis key");
 }
