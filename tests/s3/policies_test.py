@@ -108,6 +108,13 @@ class Users(WithPolicies):
         self.assertEqual(self.names(), [])
 
 
+class FirstBucket(WithBucket):
+    options = {"peers": 6}
+
+    def test_all_nodes_know_the_first_bucket_at_once(self):
+        self.assertEqual([self.unsigned("GET", "name", at=at).status for at in range(6)], [403] * 6)
+
+
 class Strangers(WithPolicies):
     options = {"peers": 4}
 

@@ -5,6 +5,19 @@
 #include <utility>
 
 namespace coterie::s3 {
+namespace {
+
+/// After the creation, the waiting requests give the other members this long to learn of it.
+constexpr auto spreading_time = std::chrono::seconds(2);
+
+bool has_lagging_member(const RingView& view) {
+  return std::ranges::any_of(view.peers, [&view](const PeerView& peer) {
+    return peer.liveness == wire::Liveness::alive && view.epoch->member(peer.node) != nullptr &&
+           peer.epoch < view.epoch->number();
+  });
+}
+
+}  // namespace
 
 StoreOpener::StoreOpener(const StoreParts& parts, std::function<const RingView&()> view,
                          Create create)
@@ -29,7 +42,9 @@ void StoreOpener::open(BucketClient::Then<FileStore> then) {
 
 void StoreOpener::look() {
   const auto known = ids();
-  if (!known && clock_.now() < until_)
+  if (known) until_ = std::min<Instant>(until_, clock_.now() + spreading_time);
+  // A member that does not know the store would tell anonymous clients that no bucket exists.
+  if ((!known || has_lagging_member(view_())) && clock_.now() < until_)
     return alarm_.set(clock_.now() + std::chrono::milliseconds(10));
   for (auto& then : std::exchange(waiting_, {})) {
     then(known ? Outcome<FileStore>(*known)
