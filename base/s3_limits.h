@@ -71,6 +71,8 @@ inline constexpr std::chrono::milliseconds s3_viewer_gap{2};
 inline constexpr std::chrono::seconds s3_copy_pulse{10};
 /// The first request waits this long for the two buckets of the file store to be created.
 inline constexpr std::chrono::seconds s3_creation_time{10};
+/// It then waits at most this long until the other members know these buckets.
+inline constexpr std::chrono::seconds s3_spreading_time{2};
 
 /// An upload announces its size to the index in steps of this size.
 inline constexpr std::uint64_t s3_reserved_bytes = 256U << 20;

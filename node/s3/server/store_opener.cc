@@ -7,9 +7,6 @@
 namespace coterie::s3 {
 namespace {
 
-/// After the creation, the waiting requests give the other members this long to learn of it.
-constexpr auto spreading_time = std::chrono::seconds(2);
-
 bool has_lagging_member(const RingView& view) {
   return std::ranges::any_of(view.peers, [&view](const PeerView& peer) {
     return peer.liveness == wire::Liveness::alive && view.epoch->member(peer.node) != nullptr &&
@@ -27,7 +24,7 @@ StoreOpener::StoreOpener(const StoreParts& parts, std::function<const RingView&(
       alarm_(parts.clock, parts.timers, [this] { look(); }) {}
 
 void StoreOpener::open(BucketClient::Then<FileStore> then) {
-  if (const auto known = ids()) return then(*known);
+  if (const auto known = ids(); known && waiting_.empty()) return then(*known);
   waiting_.push_back(std::move(then));
   if (waiting_.size() > 1) return;
   until_ = clock_.now() + limits::s3_creation_time;
@@ -42,7 +39,7 @@ void StoreOpener::open(BucketClient::Then<FileStore> then) {
 
 void StoreOpener::look() {
   const auto known = ids();
-  if (known) until_ = std::min<Instant>(until_, clock_.now() + spreading_time);
+  if (known) until_ = std::min<Instant>(until_, clock_.now() + limits::s3_spreading_time);
   // A member that does not know the store would tell anonymous clients that no bucket exists.
   if ((!known || has_lagging_member(view_())) && clock_.now() < until_)
     return alarm_.set(clock_.now() + std::chrono::milliseconds(10));

@@ -22,7 +22,8 @@ class StoreOpener {
 
   [[nodiscard]] const RingView& view() const { return view_(); }
   [[nodiscard]] std::optional<FileStore> ids() const { return file_store_in(*view_().epoch); }
-  /// Calls `then` when this node knows the buckets, perhaps at once.
+  /// Calls `then` when this node knows the buckets, perhaps at once. If this shard has asked for
+  /// their creation, it also waits a short time for the other members to learn of them.
   void open(BucketClient::Then<FileStore> then);
 
  private:
