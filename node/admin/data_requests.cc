@@ -12,6 +12,7 @@
 #include "base/text/text.h"
 #include "base/utf8.h"
 #include "node/accounts/record_access.h"
+#include "node/admin/api/reading_limits.h"
 #include "node/admin/api/redis_keys.h"
 #include "node/admin/redis_views.h"
 #include "node/admin/routes.h"
@@ -72,9 +73,8 @@ Result<void> read_field(const std::string& name, const nlohmann::json& value, As
 /// them.
 Result<void> read_asked(const std::string& body, Asked& out) {
   // Each array, object or element takes memory, and the user's rights are not checked yet.
-  constexpr std::ptrdiff_t parts_most = 4096;
   const auto begins_part = [](char each) { return each == '[' || each == '{' || each == ','; };
-  if (std::ranges::count_if(body, begins_part) > parts_most) {
+  if (std::ranges::count_if(body, begins_part) > limits::admin_data_parts) {
     return fail(ErrorCode::invalid_argument, "the body must be a JSON object with a few strings");
   }
   // The ordered kind of object would need quadratic time for a body with many fields.

@@ -176,7 +176,7 @@ Result<InnerAnswer> read_redis_key(const ReadRange& read, std::span<const KeyLay
     if (cursor.empty() || !answer || answer->status != 400) return answer;
     // A cursor points into the object that the key had when the first page was read.
     return fail(ErrorCode::refused,
-                "the key has been replaced since the first page; read it again from the start");
+                "the cursor does not fit this key, which may have been replaced; read it again");
   }
   return fail(ErrorCode::not_found, "there is no such Redis key");
 }
