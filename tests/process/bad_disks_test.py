@@ -108,6 +108,9 @@ class BadDisks(unittest.TestCase):
             cluster.admin("clear")
             cluster.admin("autopilot", "set", "--patience", "1s", "--replace-after", "1s")
             cluster.wait_for_hold("hints_kept")
+            # The autopilot ignores a spare until that has run for the time of --patience.
+            wait_until(lambda: any(each["waited_s"] > 1 for each in cluster.pilot()["waiting"]),
+                       "the spare has run for long enough")
             cluster.admin("handoff", "resume")
             cluster.wait_for_members([first, second, last, new])
             self.assertEqual(len(cluster.coterie("export", "--bucket=sloppy").splitlines()), 300)
