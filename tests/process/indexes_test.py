@@ -280,27 +280,53 @@ class Indexes(unittest.TestCase):
         read = json.loads(self.tool(cluster, "get", "ann", "--json"))
         self.assertEqual((found["key"], found["context"]), ("ann", read["context"]))
 
-    def test_a_restore_stops_if_an_index_with_readable_terms_is_dropped_meanwhile(self):
+    def test_a_copy_from_another_cluster_shows_no_terms_that_the_original_hides(self):
+        source, _ = self.local("--nodes 1", "orders", 10)
+        source.admin(CREATE + " --plain-terms --wait")
+        source.admin(f"backup {source.directory}/backups")
+        nodes, _ = self.local("--nodes 1", "orders", 10)
+        nodes.admin(CREATE + " --equal-only")
+        nodes.admin(f"restore {source.directory}/backups --bucket=orders --as=old")
+        self.assertEqual(self.forms(nodes)["old"], {"by_customer": "hashed"})
+
+    def forms(self, nodes):
+        """Returns the form of each index, for each bucket that has indexes."""
+        ring = httpx.get(f"http://{nodes.address(1, 'admin')}/v1/ring", timeout=PATIENCE,
+                         trust_env=False).json()
+        return {bucket["name"]: {index["name"]: index["terms"] for index in bucket["indexes"]}
+                for bucket in ring["buckets"] if bucket["indexes"]}
+
+    def with_large_backup(self, options):
+        """Returns a cluster with one index, and a backup that takes ten seconds to restore."""
         nodes, orders = self.local("--nodes 1", "orders", 10)
-        nodes.admin(CREATE + " --plain-terms --wait")
+        nodes.admin(f"{CREATE} {options}")
         with orders.client(1) as client:
-            for number in range(100):  # these take ten seconds to restore
+            for number in range(100):
                 client.bucket("orders").put(f"picture {number}", os.urandom(100_000))
         nodes.admin(f"backup {nodes.directory}/backups")
+        return nodes
 
-        def buckets():
-            ring = httpx.get(f"http://{nodes.address(1, 'admin')}/v1/ring", timeout=PATIENCE,
-                             trust_env=False).json()
-            return [bucket["name"] for bucket in ring["buckets"] if bucket["indexes"]]
-
+    def restore_beside(self, nodes, *commands):
         with concurrent.futures.ThreadPoolExecutor(1) as pool:
             restore = pool.submit(nodes.admin, f"restore {nodes.directory}/backups --replace "
                                                "--bucket=orders --rate=1")
-            wait_until(lambda: len(buckets()) == 2, "the staging bucket")
-            nodes.admin("index drop orders by_customer --yes")
-            with self.assertRaisesRegex(AssertionError, "by_customer.*dropped during the restore"):
-                restore.result()
-        self.assertEqual(buckets(), [])
+            wait_until(lambda: len(self.forms(nodes)) == 2, "the staging bucket")
+            for words in commands:
+                nodes.admin(words)
+            restore.result()
+
+    def test_a_restore_stops_if_an_index_with_readable_terms_is_dropped_meanwhile(self):
+        nodes = self.with_large_backup("--plain-terms --wait")
+        with self.assertRaisesRegex(AssertionError, "by_customer.*dropped during the restore"):
+            self.restore_beside(nodes, "index drop orders by_customer --yes")
+        self.assertEqual(self.forms(nodes), {})
+
+    def test_a_restore_keeps_the_changes_that_indexes_get_meanwhile(self):
+        nodes = self.with_large_backup("--wait")
+        nodes.admin("index create orders by_town --field town")
+        self.restore_beside(nodes, "index drop orders by_town --yes",
+                            "index drop orders by_customer --yes", CREATE + " --equal-only")
+        self.assertEqual(self.forms(nodes), {"orders": {"by_customer": "hashed"}})
 
     def test_entries_count_for_size_limits_and_plans(self):
         nodes = self.enterContext(LocalNodes("--nodes 3", ["full", "cache"]))
@@ -318,6 +344,7 @@ class Indexes(unittest.TestCase):
             with self.assertRaisesRegex(AssertionError, "(?s)count for the size limit.*--yes"):
                 nodes.admin(f"index create {name} by_number --members")
             nodes.admin(f"index create {name} by_number --members --wait --yes")
+        nodes.admin("index create full by_number --members --plain-terms")  # adds no entries
         # The records share a partition key, so the same shard decides all these puts.
         full.put("one", "x" * len(numbers), sort_key="flat")
         with self.assertRaisesRegex(coterie.Error, "has reached its limit"):

@@ -148,6 +148,10 @@ int confirm_growth(const Options& options, const IndexOptions& own) {
   for (const auto& each : known.at("buckets")) {
     if (each.at("name") != own.bucket || each.value("max_bytes", Json(0)) == 0) continue;
     if (each.at("kind") == "linearizable") break;  // the node refuses the index
+    // The node refuses a name that is in use, unless the command only adds --plain-terms.
+    const auto is_namesake = [&own](const Json& index) { return index.at("name") == own.name; };
+    const Json indexes = each.value("indexes", Json::array());
+    if (std::any_of(indexes.begin(), indexes.end(), is_namesake)) break;
     const std::string warning = "the entries of an index count for the size limit of the bucket " +
                                 own.bucket + ", which may then " +
                                 (each.at("evict") == "none" ? "refuse writes" : "evict records") +
@@ -191,8 +195,7 @@ int run_index_create(const Options& options, const IndexOptions& own) {
 }
 
 int run_index_drop(const Options& options, const IndexOptions& own) {
-  const Json order = {
-      {"action", "drop"}, {"bucket", own.bucket}, {"name", own.name}, {"confirmed", true}};
+  const Json order = {{"bucket", own.bucket}, {"name", own.name}};
   if (!own.is_sure) {
     const std::string warning = "this erases " + index_title(order) +
                                 " on all nodes. Its queries fail; the records stay.\n";
@@ -200,7 +203,7 @@ int run_index_drop(const Options& options, const IndexOptions& own) {
         options, {.warning = warning, .verb = "drop", .thing = "index", .name = own.name});
     if (code != exit_well) return code;
   }
-  const auto answer = tell_indexes(options, order);
+  const auto answer = send_index_drop(options, own.bucket, own.name);
   if (!answer) return answer.error();
   return show(
       options, *answer,
@@ -278,6 +281,12 @@ Result<Rendered> indexes_view(const std::string& document, bool use_color) {
     return Rendered{.text = table.text(use_color) + advice + silent_index_members(all),
                     .is_well = advice.empty()};
   });
+}
+
+std::expected<std::string, int> send_index_drop(const Options& options, const std::string& bucket,
+                                                const std::string& name) {
+  return tell_indexes(
+      options, {{"action", "drop"}, {"bucket", bucket}, {"name", name}, {"confirmed", true}});
 }
 
 void warn_of_blocked_indexes(const Options& options, const std::vector<std::string>& buckets) {

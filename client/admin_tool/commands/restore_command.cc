@@ -135,6 +135,11 @@ std::string rights_of_copy(const std::string& old_name, const std::string& new_n
          new_name + " and the roles for all buckets apply";
 }
 
+/// Returns true if the node that sent the document /v1/ring knows this setting of buckets.
+bool knows_setting(const Json& ring, const char* setting) {
+  return ring.at("buckets").empty() || ring.at("buckets")[0].contains(setting);
+}
+
 /// Checks the option --as.
 Result<void> check_new_name(const RestoreOptions& own) {
   const auto wrong = [](const std::string& why) { return fail(ErrorCode::invalid_argument, why); };
@@ -191,7 +196,7 @@ class RestoreSteps {
     for (const auto step :
          {&Self::delete_leftovers, &Self::stage, &Self::check_alone, &Self::warn_of_high_revisions,
           &Self::warn_of_lost_settings, &Self::fill, &Self::delete_leftovers, &Self::check_empty,
-          &Self::compare_files_again, &Self::check_shown_indexes, &Self::add_accounts,
+          &Self::compare_files_again, &Self::follow_dropped_indexes, &Self::add_accounts,
           &Self::finish}) {
       if (const int code = (this->*step)(); code != exit_well) {
         clean_up();
@@ -297,7 +302,7 @@ class RestoreSteps {
       }
       has_number |= note_database(*name, present, restored);
     }
-    for (std::size_t i = 0; i < names_.size(); ++i) {
+    for (std::size_t i = 0; i < names_.size() && knows_setting(ring, "indexes"); ++i) {
       const RestoredIndexes indexes = restored_indexes(restored_bucket(i, ring), asked->body);
       for (const std::string& change : indexes.changes) checks_.note(change);
     }
@@ -391,9 +396,6 @@ class RestoreSteps {
     const auto asked = ask(options_, buckets_path);
     if (!asked) return asked.error();
     const Json ring = Json::parse(asked->body);
-    const auto knows = [&ring](const char* setting) {
-      return ring.at("buckets").empty() || ring.at("buckets")[0].contains(setting);
-    };
     for (std::size_t i = 0; i < buckets_.size(); ++i) {
       Json order = staging_order(i, ring.at("cluster").at("replicas"));
       // Older nodes refuse these settings, and older backups lack them. Nodes then find the layout
@@ -401,29 +403,39 @@ class RestoreSteps {
       for (const char* setting :
            {"redis_database", "redis_layout", "compression", "feed_s", "max_bytes", "evict",
             "max_requests_per_second", "max_bytes_per_second"}) {
-        if (knows(setting)) order[setting] = buckets_[i].value(setting, Json());
+        if (knows_setting(ring, setting)) order[setting] = buckets_[i].value(setting, Json());
       }
       const RestoredIndexes indexes = restored_indexes(restored_bucket(i, ring), asked->body);
-      if (!indexes.definitions.empty() && knows("indexes")) order["indexes"] = indexes.definitions;
-      for (const std::string& each : indexes.shown) shown_indexes_.emplace_back(i, each);
+      if (!indexes.all.empty() && knows_setting(ring, "indexes")) {
+        order["indexes"] = indexes.definitions;
+        for (const RestoredIndex& each : indexes.all) staged_indexes_.emplace_back(i, each);
+      }
       if (const int code = give_order(order); code != exit_well) return code;
     }
     wait_for_others(options_);
     return exit_well;
   }
 
-  /// Refuses if the operator has dropped an index with readable terms since stage().
-  int check_shown_indexes() {
-    if (shown_indexes_.empty()) return exit_well;
+  /// Drops each staged index that the operator has dropped since stage(). Refuses if that index has
+  /// --plain-terms.
+  int follow_dropped_indexes() {
+    if (staged_indexes_.empty()) return exit_well;
     const auto asked = ask(options_, buckets_path);
     if (!asked) return asked.error();
     const Json ring = Json::parse(asked->body);
-    for (const auto& [at, staged] : shown_indexes_) {
-      const RestoredIndexes now = restored_indexes(restored_bucket(at, ring), asked->body);
-      if (std::ranges::count(now.shown, staged) != 0) continue;
-      return complain(options_, exit_degraded,
-                      "the index " + staged + " was dropped during the restore of " + names_[at] +
-                          ", which would bring it back.\n" + restore_again);
+    for (const auto& [at, staged] : staged_indexes_) {
+      const auto wanted = restored_indexes(restored_bucket(at, ring), asked->body).all;
+      const auto now = std::ranges::find(wanted, staged.name, &RestoredIndex::name);
+      const bool is_wanted = now != wanted.end() && now->entries == staged.entries;
+      if (staged.has_plain_terms && !(is_wanted && now->has_plain_terms)) {
+        return complain(options_, exit_degraded,
+                        "the index " + staged.words + " was dropped during the restore of " +
+                            names_[at] + ", which would bring it back.\n" + restore_again);
+      }
+      // The node stages no index while a member does not know indexes.
+      if (is_wanted || !has_index(asked->body, staging_name(at), staged.name)) continue;
+      const auto dropped = send_index_drop(options_, staging_name(at), staged.name);
+      if (!dropped) return dropped.error();
     }
     return exit_well;
   }
@@ -448,7 +460,7 @@ class RestoreSteps {
     if (!asked) return asked.error();
     const Json ring = Json::parse(asked->body);
     for (std::size_t i = 0; i < buckets_.size(); ++i) {
-      const std::string staged = std::string(staging_prefix) + run_ + std::to_string(i);
+      const std::string staged = staging_name(i);
       const std::string compression = buckets_[i].value("compression", "none");
       const int feed = buckets_[i].value("feed_s", 0);
       const auto max_bytes = buckets_[i].value("max_bytes", std::uint64_t{0});
@@ -480,6 +492,10 @@ class RestoreSteps {
       }
     }
     return exit_well;
+  }
+
+  [[nodiscard]] std::string staging_name(std::size_t index) const {
+    return std::string(staging_prefix) + run_ + std::to_string(index);
   }
 
   [[nodiscard]] RestoredBucket restored_bucket(std::size_t index, const Json& ring) const {
@@ -516,7 +532,7 @@ class RestoreSteps {
         .client = *cluster, .pace = pace_, .progress = progress_of("restoring")};
     for (std::size_t i = 0; i < buckets_.size(); ++i) {
       const BucketId id{buckets_[i].at("id").get<std::uint32_t>()};
-      restore.staging[id] = std::string(staging_prefix) + run_ + std::to_string(i);
+      restore.staging[id] = staging_name(i);
     }
     const auto records = backup::restore_items(chain_, std::move(restore));
     if (!records) return backup_error(options_, records.error(), restore_again);
@@ -570,8 +586,8 @@ class RestoreSteps {
   std::vector<Json> buckets_;
   bool copies_database_ = false;    // true if --as gives a Redis database a new name
   std::vector<std::string> names_;  // the final name of each bucket in buckets_
-  /// The staged indexes with --plain-terms, each with its bucket's place in buckets_.
-  std::vector<std::pair<std::size_t, std::string>> shown_indexes_;
+  /// The staged indexes, each with its bucket's place in buckets_.
+  std::vector<std::pair<std::size_t, RestoredIndex>> staged_indexes_;
   std::uint64_t records_ = 0;
 };
 

@@ -47,14 +47,18 @@ Json indexes_after_restore(const RestoredBucket& bucket, const Json& ring) {
   const Json in_backup = Json::parse(bucket.saved);
   const Json present = indexes_in(ring, bucket.name);
   // With --as, the bucket from which the backup was made has another name.
-  const Json original =
-      bucket.is_of_this_cluster ? indexes_in(ring, in_backup.at("name")) : present;
+  const Json under_old_name = indexes_in(ring, in_backup.at("name"));
+  const Json& original = bucket.is_of_this_cluster ? under_old_name : present;
   Json out = in_backup.value("indexes", Json::array());
   for (Json& saved : out) {
     // A restore must not make terms readable that the operator has hidden or dropped since.
     const Json* now = namesake_in(original, saved);
-    if (is_hashed(now) || is_hashed(namesake_in(present, saved))) {
+    const Json* replaced = namesake_in(present, saved);
+    if (is_hashed(namesake_in(under_old_name, saved)) || is_hashed(replaced)) {
       saved["terms"] = "hashed";
+    } else if (replaced != nullptr && replaced->at("terms") == "shown" &&
+               replaced->at("fields") == saved["fields"]) {
+      saved["terms"] = "shown";
     } else if (now != nullptr && now->at("fields") == saved["fields"]) {
       saved["terms"] = now->at("terms");
     } else if (bucket.is_of_this_cluster && saved["terms"] == "shown") {
@@ -85,11 +89,18 @@ RestoredIndexes restored_indexes(const RestoredBucket& bucket, const std::string
   const Json restored = indexes_after_restore(bucket, document);
   if (!restored.empty()) out.definitions = restored.dump();
   for (const Json& each : restored) {
-    if (each.at("terms") == "shown") out.shown.push_back(index_words(each));
+    out.all.push_back({.name = each.at("name").get<std::string>(),
+                       .entries = each.at("fields").dump() + (is_hashed(&each) ? " hashed" : ""),
+                       .words = index_words(each),
+                       .has_plain_terms = each.at("terms") == "shown"});
   }
   note_others(present, restored, " loses the index ");
   note_others(restored, present, " gets the index ");
   return out;
+}
+
+bool has_index(const std::string& ring, const std::string& bucket, const std::string& name) {
+  return namesake_in(indexes_in(Json::parse(ring), bucket), Json{{"name", name}}) != nullptr;
 }
 
 void warn_of_lost_indexes(const Options& options, const std::string& before,
