@@ -1,6 +1,8 @@
 #include "node/shard/queries/plain_entries.h"
 
 #include <algorithm>
+#include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "node/index/entry_format.h"
@@ -34,6 +36,23 @@ bool is_dropped(std::uint64_t id, std::span<const Bucket> buckets) {
   });
 }
 
+/// Searches the entries themselves, because the record of an index's progress may be lost.
+Result<void> erase_dropped_entries(Table& table, std::span<const Bucket> buckets) {
+  Bytes from = index::keys_of(0).from;
+  const Bytes to = index::keys_of(UINT64_MAX).to;
+  for (;;) {
+    std::optional<std::uint64_t> id;
+    auto done = table.scan(Space::hints, from, to, [&id](BytesView key, BytesView /*value*/) {
+      id = index::index_of_entry(key);
+      return !id;
+    });
+    if (!done || !id) return done;
+    if (is_dropped(*id, buckets)) done = erase_entries(table, *id);
+    if (!done) return done;
+    from = index::keys_of(*id).to;
+  }
+}
+
 }  // namespace
 
 bool is_dropped_entry(Space space, BytesView key, std::span<const Bucket> buckets) {
@@ -54,23 +73,13 @@ Result<void> clear_plain_entries(Table& table, std::span<const Bucket> buckets) 
                       "was changed");
     }
   }
-  std::vector<std::uint64_t> dropped;
-  const KeyRange keys = index::progress_keys();
-  auto done = table.scan(Space::meta, keys.from, keys.to, [&](BytesView key, BytesView value) {
-    const std::uint64_t id = index::decode_progress(key, value).id;
-    if (is_dropped(id, buckets)) dropped.push_back(id);
-    return true;
-  });
-  for (const std::uint64_t id : dropped) {
-    if (done) done = erase_entries(table, id);
-  }
-  if (done || dropped.empty() || done.error().code != ErrorCode::corrupt) return done;
+  auto done = erase_dropped_entries(table, buckets);
+  if (done || done.error().code != ErrorCode::corrupt) return done;
   return fail(ErrorCode::invalid_argument,
-              "storage.key_file is set, but the readable terms of a dropped index cannot be "
-              "erased: " +
+              "storage.key_file is set, but readable terms of a dropped index may remain in a "
+              "damaged part of the table: " +
                   done.error().message +
-                  ". Start this node without the key, and wait until `cluster-admin index list` no "
-                  "longer shows that index");
+                  ". Start this node without the key, and run `cluster-admin scrub` first");
 }
 
 }  // namespace coterie::queries

@@ -14,7 +14,7 @@ namespace coterie::queries {
 /// conversion then removes their traces. Errors: invalid_argument, and those of the table.
 [[nodiscard]] Result<void> clear_plain_entries(Table& table, std::span<const Bucket> buckets);
 
-/// Returns true if the key is an entry of an index that `buckets` do not have. After a crash, the
+/// Returns true if the key is an entry of an index that is in none of `buckets`. After a crash, the
 /// log may hold such entries, and clear_plain_entries() does not see them.
 [[nodiscard]] bool is_dropped_entry(Space space, BytesView key, std::span<const Bucket> buckets);
 

@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "node/index/entry_format.h"
+#include "node/shard/queries/plain_entries.h"
 #include "redis_formats/record_roles.h"
 #include "storage/fakes/memory_table.h"
 #include "tests/sim/env/clocks.h"
@@ -118,6 +119,23 @@ TEST_CASE("with its first key, a shard does not replay the entries of a dropped 
   const Run run(disk, options);
   CHECK(!run.life->store().get(Space::hints, entry(1)).value().has_value());
   CHECK(run.life->store().get(Space::hints, entry(2)).value().has_value());
+}
+
+TEST_CASE("the first key erases the entries of dropped indexes whose progress is lost") {
+  const auto entry = [](std::uint64_t id) {
+    return index::prefix_of(id, index::Section::entries) + "a term";
+  };
+  MemoryTable table;
+  for (const unsigned id : {1U, 2U, 3U}) {
+    const Bytes key = entry(id);
+    const Table::Entry stored{.space = Space::hints, .key = key, .value = "a key"};
+    REQUIRE(table.commit(std::span(&stored, 1), std::nullopt));
+  }
+  std::vector<Bucket> buckets(1);
+  buckets[0].indexes.push_back({.id = 2, .name = "kept", .fields = {"a"}, .form = TermForm::shown});
+  REQUIRE(queries::clear_plain_entries(table, buckets));
+  CHECK(table.entries(Space::hints) == 1);
+  CHECK(table.get(Space::hints, entry(2)).value().has_value());
 }
 
 TEST_CASE("a shard that is told to end before it has begun never serves") {
