@@ -234,9 +234,7 @@ Recipe mixed_recipe(std::uint64_t seed) {
   if (may_have && !recipe.has_trials() && Random(seed ^ 0x72616e67).chance(0.5)) {
     recipe.features.insert(Feature::ranges);
   }
-  if (may_have && !recipe.has_trials() && Random(seed ^ 0x696e6478).chance(0.5)) {
-    recipe.features.insert(Feature::indexes);
-  }
+  if (may_have && Random(seed ^ 0x696e6478).chance(0.5)) recipe.features.insert(Feature::indexes);
   return recipe;
 }
 
