@@ -22,8 +22,8 @@ double progress_of(const KeptIndex& index) {
   return std::ldexp(static_cast<double>(ByteReader(token).u64_sorted()), -64);
 }
 
-/// Returns true if a crash would leave the size of the index wrong by more than 1 KiB and 1 %.
-/// Size limits depend on that figure, and only a scrub corrects it.
+/// Returns true if a crash would leave the size of the index wrong by more than 1 KiB and by more
+/// than 1 %. Size limits depend on that figure, and only a scrub corrects it.
 bool has_drifted(const KeptIndex& index) {
   return std::abs(index.unsaved_bytes) > std::max<std::int64_t>(1024, index.counts().bytes / 100);
 }
@@ -207,11 +207,13 @@ void Indexes::confirm() {
     if (is_passed) index->progress.passed += change;
     index->unsaved_bytes += change.bytes;
     note_unsaved(*index);
-    if (leaves_entries) {
-      index->begin_scrub();
-      if (on_work_) on_work_();
-    }
     must_save = must_save || leaves_entries || has_drifted(*index);
+  }
+  // A new scrub has passed none of these writes, so it begins after they are counted.
+  for (const auto& each : drafted_) {
+    if (!each.leaves_entries) continue;
+    each.index->begin_scrub();
+    if (on_work_) on_work_();
   }
   drafted_.clear();
   if (must_save) save();
