@@ -75,7 +75,9 @@ Result<void> read_asked(const std::string& body, Asked& out) {
   // Each array, object or element takes memory, and the user's rights are not checked yet.
   const auto begins_part = [](char each) { return each == '[' || each == '{' || each == ','; };
   if (std::ranges::count_if(body, begins_part) > limits::admin_data_parts) {
-    return fail(ErrorCode::invalid_argument, "the body must be a JSON object with a few strings");
+    return fail(ErrorCode::invalid_argument,
+                "the body must be a JSON object with a few strings, and with at most " +
+                    std::to_string(limits::admin_data_parts) + " commas and opening brackets");
   }
   // The ordered kind of object would need quadratic time for a body with many fields.
   const auto json = nlohmann::json::parse(body, nullptr, false);

@@ -235,8 +235,8 @@ std::uint64_t Evictor::room_for(const Bucket& bucket, const Assessment& assessme
   const std::uint64_t slack = bucket.max_bytes / 100 * limits::eviction_slack_percent + 1;
   const std::uint64_t most = bucket.max_bytes + std::min(slack, ~bucket.max_bytes);
   if (assessment.bytes >= most) {
-    // Far above its limit, a bucket takes half as much as it loses. The freed bytes include index
-    // entries, but the pacer counts writes without them.
+    // Far above its limit, a bucket accepts half as many bytes as eviction frees. The freed bytes
+    // include index entries, but the pacer counts writes without them.
     const std::uint64_t percent = 100 + shard_.store().counts()->index_share(bucket.id, 100);
     return freed_bytes * 50 / percent;
   }

@@ -35,7 +35,7 @@ class TermReader {
   [[nodiscard]] Result<void> check_value(BytesView value, const Bucket& bucket);
   /// Estimates the size of a record's entries in all indexes of its bucket.
   [[nodiscard]] std::size_t entry_bytes(const Record& record, const Bucket& bucket);
-  /// Does the same for a record that would have only this text.
+  /// Estimates that size for a record that has only this text.
   [[nodiscard]] std::size_t entry_bytes(BytesView text, const Bucket& bucket);
 
  private:

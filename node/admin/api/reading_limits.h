@@ -26,7 +26,7 @@ inline constexpr std::chrono::milliseconds admin_cursors_time{500};
 inline constexpr std::size_t admin_unread_notes = 64;
 /// /v1/status and /metrics show this many readers of each feed.
 inline constexpr std::uint32_t admin_feed_readers = 256;
-/// A request to /v1/data may have this many commas and opening brackets.
+/// A request to /v1/data may have this many commas and opening brackets, also inside strings.
 inline constexpr int admin_data_parts = 4096;
 
 }  // namespace coterie::limits
