@@ -253,6 +253,32 @@ class Indexes(unittest.TestCase):
         self.assertEqual(peer.terminate(), 0)
         self.assertEqual(cluster.files_with(peer, b"ann@123"), [])
 
+    def test_a_first_key_fits_a_table_with_damaged_entries(self):
+        def zero_page(path):
+            with open(path, "r+b") as file:
+                file.seek(path.read_bytes().index(b"Interlaken") // 4096 * 4096)
+                file.write(bytes(4096))
+
+        for damage in (zero_page, pathlib.Path.unlink):
+            with self.subTest(damage.__name__), SafeCluster(peers=3, partitions=16) as cluster:
+                peer = cluster.peers[-1]
+                cluster.start()
+                cluster.admin("index", "create", "default", "by_town", "--field=town",
+                              "--plain-terms", "--wait")
+                # With the escape, only the entry has the term's bytes.
+                self.tool(cluster, "put", "--w=all", "ann", r'{"town": "\u0049nterlaken"}')
+                self.assertEqual(peer.terminate(), 0)
+                damage(next(path for path in pathlib.Path(peer.data).glob("*/lmdb/run-*")
+                            if b"Interlaken" in path.read_bytes()))
+                cluster.set_storage_keys(peer, os.urandom(32).hex())
+                peer.start()
+                cluster.wait_ready()
+                for other in cluster.peers[:-1]:
+                    other.kill()
+                find = [COTERIE, "find", "by_town", "Interlaken", "--count", "--r=1",
+                        *cluster.seeds()]
+                wait_until(lambda: run(find)[1] == "1\n", "the index is built again")
+
     def test_a_restore_shows_no_terms_that_the_operator_has_hidden_since(self):
         cluster = self.enterContext(SafeCluster(peers=1, partitions=16))
         peer, = cluster.peers

@@ -73,13 +73,18 @@ Result<void> clear_plain_entries(Table& table, std::span<const Bucket> buckets) 
                       "was changed");
     }
   }
-  auto done = erase_dropped_entries(table, buckets);
-  if (done || done.error().code != ErrorCode::corrupt) return done;
-  return fail(ErrorCode::invalid_argument,
-              "storage.key_file is set, but readable terms of a dropped index may remain in a "
-              "damaged part of the table: " +
-                  done.error().message +
-                  ". Start this node without the key, and run `cluster-admin scrub` first");
+  for (;;) {
+    // A scan fails until the losses are taken. They stay stored for the store's recovery.
+    (void)table.take_losses();
+    auto done = erase_dropped_entries(table, buckets);
+    if (done || done.error().code != ErrorCode::corrupt) return done;
+    if (table.salvage().value_or(false)) continue;
+    return fail(ErrorCode::invalid_argument,
+                "storage.key_file is set, but readable terms of a dropped index may remain in a "
+                "damaged part of the table: " +
+                    done.error().message +
+                    ". Start this node without the key, and run `cluster-admin compact` first");
+  }
 }
 
 }  // namespace coterie::queries
