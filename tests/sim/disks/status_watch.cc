@@ -29,6 +29,14 @@ std::string_view disk_code_in(const admin::Verdict& verdict, NodeId node) {
   return found == verdict.problems.end() ? std::string_view() : found->code;
 }
 
+/// Returns the parts of an epoch that stay the same when an index is created or dropped.
+EpochContents ring_without_indexes(const Epoch& epoch) {
+  EpochContents out = epoch.contents();
+  out.number = {};
+  for (Bucket& bucket : out.buckets) bucket.indexes.clear();
+  return out;
+}
+
 }  // namespace
 
 NodeStatus node_status_of(const SimNode& node) {
@@ -91,7 +99,7 @@ void StatusWatch::tick() {
     const Track now{.condition = condition_of(*node), .since = scene_.now()};
     Track& track = tracks_.try_emplace(node->id(), now).first->second;
     if (track.condition != now.condition) track = now;
-    if (now.condition == Condition::down) well_in_ = {};
+    if (now.condition == Condition::down) well_in_.reset();
   }
   for (const SimNode* node : members) {
     // A node that has just started may not have heard of the others yet.
@@ -155,7 +163,8 @@ void StatusWatch::check_readiness(const SimNode& node, const NodeStatus& status)
   const Condition own = lasting_condition(node.id());
   // After a restart or a change of the ring, sound nodes may have copies that catch up. A full node
   // stays ready if clients need it.
-  const bool is_steady = well_in_ == scene_.epoch().number() && has_quorums_without(nullptr);
+  const bool is_steady =
+      well_in_ == ring_without_indexes(scene_.epoch()) && has_quorums_without(nullptr);
   if (own == Condition::sound) {
     if (why && is_steady) complain("readiness is true", node, "is not ready: " + std::string(*why));
   } else if (!why && (own != Condition::full || is_steady)) {
@@ -181,7 +190,7 @@ void StatusWatch::expect_all_well() {
       if (const auto own = complaint_of(*node); !own.empty()) complaint = node->name() + " " + own;
     }
     if (complaint.empty()) {
-      well_in_ = scene_.epoch().number();
+      well_in_ = ring_without_indexes(scene_.epoch());
       return;
     }
     if (scene_.now() >= end) return scene_.give_up("all faults have ended, but " + complaint);

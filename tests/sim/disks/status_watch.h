@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -55,8 +56,8 @@ class StatusWatch {
 
   Scene& scene_;
   std::map<NodeId, Track> tracks_;
-  /// The epoch in which all was last well. It is zero again once a node has been down.
-  EpochNumber well_in_;
+  /// The ring in which all was last well. It is empty again once a node has been down.
+  std::optional<EpochContents> well_in_;
   bool is_on_ = false;
 };
 
