@@ -7,6 +7,18 @@
 #include "node/shard/shutdown_marker.h"
 
 namespace coterie {
+namespace {
+
+/// Returns false if the table has keys for encryption, or if the store cannot open it anyway.
+bool lacks_data_keys(Table& table) {
+  for (;;) {
+    const auto keys = table.get(Space::meta, DataKeys::meta_key);
+    if (keys) return !keys->has_value();
+    if (keys.error().code != ErrorCode::corrupt || !table.salvage().value_or(false)) return false;
+  }
+}
+
+}  // namespace
 
 Result<std::unique_ptr<ShardLifecycle>> ShardLifecycle::open(Parts parts, Options options,
                                                              Random random) {
@@ -25,9 +37,8 @@ Result<void> ShardLifecycle::open_store() {
   const auto marker = read_file(parts_.files, options_.run_note);
   if (!marker) return std::unexpected(marker.error());
   options_.shard.upkeep.has_run_before = marker->has_value() || position->value > 0;
-  const auto keys = parts_.table.get(Space::meta, DataKeys::meta_key);
-  if (!options_.store.encryption.keys.empty() && keys && !*keys &&
-      options_.shard.upkeep.has_run_before) {
+  if (!options_.store.encryption.keys.empty() && options_.shard.upkeep.has_run_before &&
+      lacks_data_keys(parts_.table)) {
     auto cleared = queries::clear_plain_entries(parts_.table, options_.indexed_buckets);
     if (!cleared && cleared.error().code != ErrorCode::corrupt) return cleared;
   }

@@ -22,6 +22,19 @@ from local_nodes import LocalNodes, coterie  # noqa: E402
 LAST_WITHOUT_INDEXES = "e1142557"
 CUSTOMERS = ["ann", "bob", "eve"]
 CREATE = "index create orders by_customer --field customer --field number"
+# The bytes "Interlaken" are only in the entry of this value, and not in its record.
+ESCAPED = r'{"town": "\u0049nterlaken"}'
+
+
+def file_of_entries(peer):
+    return next(path for path in pathlib.Path(peer.data).glob("*/lmdb/run-*")
+                if b"Interlaken" in path.read_bytes())
+
+
+def zero_page(path):
+    with open(path, "r+b") as file:
+        file.seek(path.read_bytes().index(b"Interlaken") // 4096 * 4096)
+        file.write(bytes(4096))
 
 
 class Orders:
@@ -234,18 +247,30 @@ class Indexes(unittest.TestCase):
         self.assertNotEqual(cluster.files_with(peer, town.encode()), [])
 
     def test_a_first_key_after_a_crash_erases_the_terms_of_a_dropped_index(self):
+        self.crash_during_a_drop(has_damage=False)
+
+    def test_a_first_key_erases_the_terms_of_a_dropped_index_beyond_a_damaged_page(self):
+        self.crash_during_a_drop(has_damage=True)
+
+    def crash_during_a_drop(self, has_damage):
         cluster = self.enterContext(SafeCluster(peers=1, partitions=16))
         peer, = cluster.peers
         cluster.start()
         cluster.admin("index", "create", "default", "by_mail", "--field=mail", "--wait")
-        # So many entries keep the shard erasing until the kill. They are only in its log.
+        # So many entries keep the shard erasing until the kill. They are only in its log at first.
         for key in range(20):
             mails = [f"ann@{number}" for number in range(4000)]
             self.tool(cluster, "put", str(key), json.dumps({"mail": mails}))
+        if has_damage:
+            self.tool(cluster, "put", "last", ESCAPED.replace("town", "mail"))
+            self.assertEqual(peer.terminate(), 0)
+            cluster.start()
         httpx.post(f"http://{peer.address('admin')}/v1/indexes", timeout=PATIENCE, trust_env=False,
                    json={"action": "drop", "bucket": "default", "name": "by_mail",
                          "confirmed": True}).raise_for_status()
         peer.kill()
+        if has_damage:
+            zero_page(file_of_entries(peer))
         self.assertNotEqual(cluster.files_with(peer, b"ann@123"), [])
         cluster.set_storage_keys(peer, os.urandom(32).hex())
         cluster.start()
@@ -254,22 +279,15 @@ class Indexes(unittest.TestCase):
         self.assertEqual(cluster.files_with(peer, b"ann@123"), [])
 
     def test_a_first_key_fits_a_table_with_damaged_entries(self):
-        def zero_page(path):
-            with open(path, "r+b") as file:
-                file.seek(path.read_bytes().index(b"Interlaken") // 4096 * 4096)
-                file.write(bytes(4096))
-
         for damage in (zero_page, pathlib.Path.unlink):
             with self.subTest(damage.__name__), SafeCluster(peers=3, partitions=16) as cluster:
                 peer = cluster.peers[-1]
                 cluster.start()
                 cluster.admin("index", "create", "default", "by_town", "--field=town",
                               "--plain-terms", "--wait")
-                # With the escape, only the entry has the term's bytes.
-                self.tool(cluster, "put", "--w=all", "ann", r'{"town": "\u0049nterlaken"}')
+                self.tool(cluster, "put", "--w=all", "ann", ESCAPED)
                 self.assertEqual(peer.terminate(), 0)
-                damage(next(path for path in pathlib.Path(peer.data).glob("*/lmdb/run-*")
-                            if b"Interlaken" in path.read_bytes()))
+                damage(file_of_entries(peer))
                 cluster.set_storage_keys(peer, os.urandom(32).hex())
                 peer.start()
                 cluster.wait_ready()

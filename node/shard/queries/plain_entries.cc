@@ -78,11 +78,15 @@ Result<void> clear_plain_entries(Table& table, std::span<const Bucket> buckets) 
     (void)table.take_losses();
     auto done = erase_dropped_entries(table, buckets);
     if (done || done.error().code != ErrorCode::corrupt) return done;
-    if (table.salvage().value_or(false)) continue;
+    const auto mended = table.salvage();
+    // The erasure's own commits may have salvaged the file.
+    if (mended && (*mended || table.has_new_losses())) continue;
+    if (!mended && mended.error().code != ErrorCode::corrupt)
+      return std::unexpected(mended.error());
     return fail(ErrorCode::invalid_argument,
                 "storage.key_file is set, but readable terms of a dropped index may remain in a "
                 "damaged part of the table: " +
-                    done.error().message +
+                    (mended ? done.error() : mended.error()).message +
                     ". Start this node without the key, and run `cluster-admin compact` first");
   }
 }
