@@ -193,6 +193,13 @@ void Gossip::join(Instant now, const std::vector<Address>& seeds, Outbox& out) {
   parts_->finish(now, out);
 }
 
+void Gossip::refresh(Instant now, Outbox& out) {
+  parts_->enter(now);
+  parts_->joiner.advance_push_pull(now);
+  parts_->start_exchanges(now, out);
+  parts_->finish(now, out);
+}
+
 void Gossip::leave(Instant now, Outbox& out) {
   parts_->enter(now);
   Core& core = parts_->core;

@@ -56,6 +56,9 @@ class Gossip {
   /// Exchanges member tables with each seed, except this node's own address. A failed seed is
   /// retried until a live member is known at its address. Keeps at most limits::gossip_seeds seeds.
   void join(Instant now, const std::vector<Address>& seeds, Outbox& out);
+  /// Exchanges member tables with a random live member now. Packets can miss a node, which then
+  /// learns of a new member only at its next exchange.
+  void refresh(Instant now, Outbox& out);
   /// Announces that this node is leaving, so that other nodes do not think it has failed. Keep
   /// calling on_timer() and on_packet() until may_stop() returns true or your own timeout expires.
   void leave(Instant now, Outbox& out);

@@ -16,6 +16,7 @@ class Joiner {
   Joiner(Instant now, Core& core);
 
   void add_seeds(Instant now, const std::vector<Address>& seeds);
+  void advance_push_pull(Instant now) { next_push_pull_ = now; }
   void on_failed(Instant now, const Address& to);
   /// Notes which node answered at the address `from`. This address may differ from the one that the
   /// node announces.

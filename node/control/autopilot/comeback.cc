@@ -95,6 +95,8 @@ void Comeback::judge(const FactsByAddress& answers) {
   }
   const bool has_address = lost->address == self_.gossip_address;
   if (now < hindered_at_ + (has_address ? comeback_calm : comeback_calm_by_name)) {
+    // This node may have missed the news of another empty node with its name.
+    if (!has_address) seams_.gossip.refresh();
     return wait(lost, "in a few seconds");
   }
   Order order{.member = lost->id, .seeds = {}};

@@ -163,6 +163,11 @@ void GossipDriver::join(const std::vector<Address>& seeds) {
   perform();
 }
 
+void GossipDriver::refresh() {
+  gossip_.refresh(seams_.clock.now(), outbox_);
+  perform();
+}
+
 void GossipDriver::greet(const Epoch& epoch) {
   std::vector<Address> strangers;
   for (const Member& member : epoch.members()) {

@@ -50,6 +50,8 @@ class GossipDriver {
   /// function except note_unsure(), set_wide_area() and on_epoch().
   void attach(Datagrams& datagrams) { datagrams_ = &datagrams; }
   void join(const std::vector<Address>& seeds);
+  /// See Gossip::refresh().
+  void refresh();
   /// Gives gossip the addresses of any members of `epoch` that gossip does not know yet. Gossip
   /// then contacts them, which is how a new member learns about the cluster.
   void greet(const Epoch& epoch);

@@ -129,6 +129,19 @@ TEST_CASE("seeds are tried at once, then ever more seldom, and not ourselves") {
   CHECK(bench.out.exchanges.size() <= 50);
 }
 
+TEST_CASE("a refresh asks a live member for its table at once") {
+  Bench bench;
+  bench.gossip.refresh(bench.now, bench.out);
+  CHECK(bench.out.exchanges.empty());
+  bench.gossip.on_stream_reply(bench.now, other_address(1),
+                               bench.exchange({{.member = alive(1)}}, EnvelopeKind::exchange_reply),
+                               bench.out);
+  REQUIRE(bench.out.exchanges.empty());
+  bench.gossip.refresh(bench.now, bench.out);
+  REQUIRE(bench.out.exchanges.size() == 1);
+  CHECK(bench.out.exchanges[0].to == other_address(1));
+}
+
 TEST_CASE("of many seeds a few are asked at once, and those that are known by then never") {
   std::vector<Address> seeds;
   for (std::uint64_t number = 1; number <= 100; ++number) seeds.push_back(other_address(number));
