@@ -9,12 +9,13 @@
 namespace coterie {
 namespace {
 
-/// Returns false if the table has keys for encryption, or if the store cannot open it anyway.
-bool lacks_data_keys(Table& table) {
+/// Returns true if the table has no keys for encryption. Mends the files that the read meets.
+Result<bool> lacks_data_keys(Table& table) {
   for (;;) {
     const auto keys = table.get(Space::meta, DataKeys::meta_key);
     if (keys) return !keys->has_value();
-    if (keys.error().code != ErrorCode::corrupt || !table.salvage().value_or(false)) return false;
+    const auto mended = keys.error().code == ErrorCode::corrupt ? table.salvage() : false;
+    if (!mended || !*mended) return std::unexpected(mended ? keys.error() : mended.error());
   }
 }
 
@@ -37,8 +38,11 @@ Result<void> ShardLifecycle::open_store() {
   const auto marker = read_file(parts_.files, options_.run_note);
   if (!marker) return std::unexpected(marker.error());
   options_.shard.upkeep.has_run_before = marker->has_value() || position->value > 0;
-  if (!options_.store.encryption.keys.empty() && options_.shard.upkeep.has_run_before &&
-      lacks_data_keys(parts_.table)) {
+  const bool may_be_first_key =
+      !options_.store.encryption.keys.empty() && options_.shard.upkeep.has_run_before;
+  const auto is_first_key = may_be_first_key ? lacks_data_keys(parts_.table) : false;
+  if (!is_first_key) return std::unexpected(is_first_key.error());
+  if (*is_first_key) {
     auto cleared = queries::clear_plain_entries(parts_.table, options_.indexed_buckets);
     if (!cleared && cleared.error().code != ErrorCode::corrupt) return cleared;
   }
