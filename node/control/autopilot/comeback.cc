@@ -87,16 +87,16 @@ void Comeback::judge(const FactsByAddress& answers) {
     hindered_at_ = now;
     return wait(lost, "but not while " + obstacle);
   }
+  const bool has_address = lost->address == self_.gossip_address;
+  // This node may have missed the news of another empty node with its name.
+  if (!has_address) seams_.gossip.refresh();
   // After maintenance, the volume may only not be mounted yet.
   const Duration patience = epoch.autopilot().policy.patience;
   if (was_stopped_cleanly(lost->id, answers) && now < *found_at_ + patience) {
     return wait(lost, "but only " + autopilot::time_text(patience) +
                           " after its start, because that member was stopped cleanly");
   }
-  const bool has_address = lost->address == self_.gossip_address;
   if (now < hindered_at_ + (has_address ? comeback_calm : comeback_calm_by_name)) {
-    // This node may have missed the news of another empty node with its name.
-    if (!has_address) seams_.gossip.refresh();
     return wait(lost, "in a few seconds");
   }
   Order order{.member = lost->id, .seeds = {}};
