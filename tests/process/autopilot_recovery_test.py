@@ -1,8 +1,10 @@
 """A member that returns with an empty disk recovers by itself, unless that could do harm."""
 
 import os
+import time
 import unittest
 
+import namespaces
 from cluster import wait_until
 from piloted_cluster import PilotedCluster, redis_at, wait_for_verdict, wipe
 from safe_cluster import SafeCluster
@@ -51,6 +53,27 @@ class Recovery(unittest.TestCase):
             rival.kill()
             self.wait_for_recovery(cluster, heir, member)
             wait_for_verdict(spare, "this node is a spare")
+
+    def test_a_node_finds_a_rival_whose_news_it_has_missed(self):
+        if namespaces.outside:
+            self.skipTest(namespaces.outside)
+        with PilotedCluster() as cluster:
+            cluster.start()
+            cluster.set_policy("--join", "on")
+            lost = cluster.peers[2]
+            lost.kill()
+            heir = cluster.arrive(lost.name)
+            wait_for_verdict(heir, "it recovers as that member by itself")
+            namespaces.shell("nft add table ip deaf")
+            namespaces.shell("nft add chain ip deaf come {type filter hook input priority 0;}")
+            namespaces.shell(f"nft add rule ip deaf come udp dport {heir.ports['gossip']} drop")
+            try:
+                rival = cluster.arrive(lost.name)
+                wait_until(lambda: "has found its cluster" in rival.log_text(), "the rival")
+                time.sleep(2)  # the others stop repeating the news
+            finally:
+                namespaces.shell("nft delete table ip deaf")
+            wait_for_verdict(heir, f"{rival.address('gossip')} may be that member, too")
 
     def test_a_drained_member_gets_time_to_mount_its_volume(self):
         with PilotedCluster(peers=4) as cluster:
@@ -101,4 +124,5 @@ class Recovery(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    namespaces.enter()
     unittest.main()
