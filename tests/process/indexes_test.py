@@ -22,7 +22,8 @@ from local_nodes import LocalNodes, coterie  # noqa: E402
 LAST_WITHOUT_INDEXES = "e1142557"
 CUSTOMERS = ["ann", "bob", "eve"]
 CREATE = "index create orders by_customer --field customer --field number"
-# The bytes "Interlaken" are only in the entry of this value, and not in its record.
+# The record stores the escape, and the index stores "Interlaken". So a search for that word finds
+# only the file of the index.
 ESCAPED = r'{"town": "\u0049nterlaken"}'
 
 
@@ -257,7 +258,8 @@ class Indexes(unittest.TestCase):
         peer, = cluster.peers
         cluster.start()
         cluster.admin("index", "create", "default", "by_mail", "--field=mail", "--wait")
-        # So many entries keep the shard erasing until the kill. They are only in its log at first.
+        # The drop must erase 80,000 entries, so the kill interrupts it. The entries stay in the
+        # log, unless a clean stop moves them to the table.
         for key in range(20):
             mails = [f"ann@{number}" for number in range(4000)]
             self.tool(cluster, "put", str(key), json.dumps({"mail": mails}))

@@ -148,7 +148,7 @@ int confirm_growth(const Options& options, const IndexOptions& own) {
   for (const auto& each : known.at("buckets")) {
     if (each.at("name") != own.bucket || each.value("max_bytes", Json(0)) == 0) continue;
     if (each.at("kind") == "linearizable") break;  // the node refuses the index
-    // The node refuses a name that is in use, unless the command only adds --plain-terms.
+    // If the index exists, the node refuses the command or only adds --plain-terms. So do not ask.
     const auto is_namesake = [&own](const Json& index) { return index.at("name") == own.name; };
     const Json indexes = each.value("indexes", Json::array());
     if (std::any_of(indexes.begin(), indexes.end(), is_namesake)) break;

@@ -135,7 +135,7 @@ std::string rights_of_copy(const std::string& old_name, const std::string& new_n
          new_name + " and the roles for all buckets apply";
 }
 
-/// Returns true if the node that sent the document /v1/ring knows this setting of buckets.
+/// Returns true if the node supports this bucket setting. `ring` is its answer to /v1/ring.
 bool knows_setting(const Json& ring, const char* setting) {
   return ring.at("buckets").empty() || ring.at("buckets")[0].contains(setting);
 }
@@ -416,8 +416,8 @@ class RestoreSteps {
     return exit_well;
   }
 
-  /// Drops each staged index that the operator has dropped since stage(). Refuses if that index has
-  /// --plain-terms.
+  /// If the operator has dropped an index during the restore, drops it from the staging bucket too.
+  /// If that index had --plain-terms, stops the restore instead.
   int follow_dropped_indexes() {
     if (staged_indexes_.empty()) return exit_well;
     const auto asked = ask(options_, buckets_path);
@@ -432,7 +432,7 @@ class RestoreSteps {
                         "the index " + staged.words + " was dropped during the restore of " +
                             names_[at] + ", which would bring it back.\n" + restore_again);
       }
-      // The node stages no index while a member does not know indexes.
+      // The staging bucket has no indexes if a member is too old to support them.
       if (is_wanted || !has_index(asked->body, staging_name(at), staged.name)) continue;
       const auto dropped = send_index_drop(options_, staging_name(at), staged.name);
       if (!dropped) return dropped.error();
