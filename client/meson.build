@@ -1,5 +1,6 @@
 client_lib = static_library('coterie_client',
-  'client.cc', 'election.cc', 'feed.cc', 'lock.cc', 'options.cc', 'query.cc', 'results.cc', 'values.cc',
+  'client.cc', 'election.cc', 'feed.cc', 'lock.cc', 'options.cc', 'query.cc', 'results.cc',
+  'session.cc', 'values.cc',
   'core/client_tls.cc', 'core/core.cc', 'core/exchange.cc', 'core/links.cc', 'core/lock_rules.cc',
   'core/log_in.cc', 'core/node_health.cc', 'core/retry_rules.cc', 'core/ring.cc',
   'core/ring_source.cc', 'core/target_choice.cc', 'core/window.cc', 'core/causes.cc', 'core/goodbyes.cc',

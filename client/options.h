@@ -13,6 +13,7 @@
 #include "base/limits.h"
 #include "base/wire/messages.h"
 #include "client/results.h"
+#include "client/session.h"
 
 namespace coterie::client {
 
@@ -114,6 +115,11 @@ struct GetOptions {
   /// if it had been read. The result expires when the last of the values would have. The resolver
   /// is never called for a merging bucket, whose keys have one value.
   Resolver resolver{};
+  /// The context of an earlier read or write of this key. The result is not older, whatever `r` is.
+  /// If too few owners can be reached to be sure of that, the call fails with `unavailable`.
+  Context at_least{};
+  /// Makes the call a part of this session. Linearizable buckets need none, and ignore it.
+  Session session{};
 };
 
 struct PutOptions {
@@ -132,6 +138,7 @@ struct PutOptions {
   /// A write to a merging bucket begins with a read, which has this quorum. Without it, the read
   /// has the bucket's R, or follows `w` if that is `local` or below the bucket's W.
   Quorum r{};
+  Session session{};  ///< as in GetOptions
 };
 
 struct ScanOptions {
@@ -144,6 +151,7 @@ struct ScanOptions {
   /// scan must have the same direction.
   bool descending = false;
   RangeShape shape = RangeShape::records;
+  Session session{};  ///< as in GetOptions
 };
 
 struct FindOptions {
@@ -153,6 +161,7 @@ struct FindOptions {
   /// fit.
   std::uint32_t page_records = 0;
   RangeShape shape = RangeShape::records;
+  Session session{};  ///< as in GetOptions
 };
 
 /// The options of Client::remove_range(). A linearizable bucket uses only `deadline` and `raw`.
@@ -165,6 +174,7 @@ struct RemoveRangeOptions {
   /// Allows the call in a linearizable bucket that holds Redis keys. The call deletes stored
   /// records, which can damage these keys.
   bool raw = false;
+  Session session{};  ///< as in GetOptions
 };
 
 }  // namespace coterie::client

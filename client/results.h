@@ -39,11 +39,21 @@ class Context {
   /// Returns true if the cluster had no record of the key, not even a tombstone.
   [[nodiscard]] bool is_empty() const { return bytes_.empty(); }
 
-  bool operator==(const Context&) const = default;
+  /// Returns the bytes that GetOptions::at_least uses. They differ from bytes() only after a
+  /// ValueChange, whose context is empty. To keep them, pass them to from_bytes().
+  [[nodiscard]] const Bytes& version() const { return bytes_.empty() ? version_ : bytes_; }
+  [[nodiscard]] static Context of_change(Bytes version) {
+    Context context;
+    context.version_ = std::move(version);
+    return context;
+  }
+
+  bool operator==(const Context& other) const { return bytes_ == other.bytes_; }
 
  private:
   explicit Context(Bytes bytes) : bytes_(std::move(bytes)) {}
   Bytes bytes_;
+  Bytes version_;
 };
 
 /// Only the keys of merging buckets have other types than `text`.
@@ -127,7 +137,8 @@ struct PutResult {
   std::uint64_t revision = 0;
   /// The site that took the write, if that is not the client's own.
   std::string other_site{};
-  /// For a ValueChange: one outcome for each operation. `context` is then empty.
+  /// For a ValueChange: one outcome for each operation. `context` is then empty, except for
+  /// GetOptions::at_least.
   std::vector<ChangeOutcome> outcomes{};
 };
 

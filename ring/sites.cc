@@ -183,4 +183,10 @@ Result<std::vector<NodeId>> place_in_sites(const SitesInput& input) {
   return out;
 }
 
+std::string_view site_in_ring(const Epoch& epoch, NodeId node) {
+  const Member* member = epoch.member(node);
+  if (member == nullptr || (epoch.sites().empty() && epoch.new_sites().empty())) return {};
+  return member->site;
+}
+
 }  // namespace coterie

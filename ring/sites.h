@@ -66,4 +66,7 @@ struct SitesInput {
 /// Runs place() for each site, and returns the owners of all partitions. Errors: those of place().
 [[nodiscard]] Result<std::vector<NodeId>> place_in_sites(const SitesInput& input);
 
+/// Returns the site of a member, or an empty text if the ring neither has sites nor is getting any.
+[[nodiscard]] std::string_view site_in_ring(const Epoch& epoch, NodeId node);
+
 }  // namespace coterie

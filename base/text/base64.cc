@@ -1,5 +1,6 @@
 #include "base/text/base64.h"
 
+#include <algorithm>
 #include <cstdint>
 
 namespace coterie {
@@ -47,6 +48,25 @@ std::optional<Bytes> from_base64(std::string_view text) {
   // Re-encode and compare, to reject wrong padding and stray bits.
   if (to_base64(out) != text) return std::nullopt;
   return out;
+}
+
+std::string to_url_base64(BytesView bytes) {
+  std::string out = to_base64(bytes);
+  std::erase(out, '=');
+  std::ranges::replace(out, '+', '-');
+  std::ranges::replace(out, '/', '_');
+  return out;
+}
+
+std::optional<Bytes> from_any_base64(std::string_view text) {
+  std::string usual(text);
+  for (char& letter : usual) {
+    // In a query, a plus sign that was not encoded has become a space.
+    if (letter == '-' || letter == ' ') letter = '+';
+    if (letter == '_') letter = '/';
+  }
+  if (!usual.ends_with('=')) usual.append((4 - usual.size() % 4) % 4, '=');
+  return from_base64(usual);
 }
 
 }  // namespace coterie

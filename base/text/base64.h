@@ -13,4 +13,9 @@ namespace coterie {
 /// Decodes the output of to_base64(). Returns nullopt for any other text.
 [[nodiscard]] std::optional<Bytes> from_base64(std::string_view text);
 
+/// Returns Base64 that a URL can hold as it is (RFC 4648, section 5), without padding.
+[[nodiscard]] std::string to_url_base64(BytesView bytes);
+/// Decodes Base64 in either alphabet, with or without padding.
+[[nodiscard]] std::optional<Bytes> from_any_base64(std::string_view text);
+
 }  // namespace coterie

@@ -10,6 +10,7 @@
 
 #include "base/check.h"
 #include "base/planted.h"
+#include "base/session/limits.h"
 #include "base/small_vector.h"
 #include "base/wire/feature_bits.h"
 #include "base/wire/fields.h"

@@ -100,6 +100,9 @@ struct Get {
   Sloppy sloppy = Sloppy::bucket_default;
   /// Makes the read include the coordinator's copy, and fail unless W owners hold its result.
   bool for_feed = false;
+  BytesView session = {};  ///< an encoded session::Demand, or empty outside a session
+  /// The context of an earlier read or write. The answer is not older.
+  BytesView at_least = {};
 };
 
 /// The type of a value. Only merging buckets have other values than texts (merging.h).
@@ -132,6 +135,8 @@ struct GetReply {
   /// How many fallbacks answered. If any did, writes held only by absent owners may be missing.
   std::uint16_t stand_ins = 0;
   std::uint64_t digest = 0;  ///< the digest of the record; only in the answer to Get::for_feed
+  /// An encoded session::Receipt, if the request had `session` or `at_least`.
+  BytesView receipt = {};
 };
 
 struct Put {
@@ -158,6 +163,7 @@ struct Put {
   Quorum r = {};  ///< for the read with which a write to a merging bucket begins
   /// If not 0, the value expires at this time. Older nodes use `time_to_live_ms` instead.
   std::uint64_t expires_ms = 0;
+  BytesView session = {};  ///< as in Get
 };
 
 struct PutReply {
@@ -171,6 +177,8 @@ struct PutReply {
   /// How many fallbacks hold the write in place of owners and count towards W.
   std::uint16_t stand_ins = 0;
   BytesView outcomes = {};  ///< of a change; see merging::decode_outcomes()
+  BytesView receipt = {};   ///< as in GetReply
+  BytesView version = {};   ///< for Get::at_least; only for a change, whose `context` is empty
 };
 
 /// Asks for one page of a partition's records, or of one partition key's records, in key order.
@@ -196,6 +204,7 @@ struct Scan {
   /// If true, the reply also lists deleted records whose replicas differ. These entries have a
   /// context but no value.
   bool for_removal = false;
+  BytesView session = {};  ///< as in Get
 
   /// Returns true if only nodes with ranges_feature can serve the scan.
   [[nodiscard]] bool is_shaped() const { return descends || shape != RangeShape::records; }
@@ -215,6 +224,7 @@ struct ScanReply {
   BytesView backup;             // an encoded BackupPage (backup.h) if the scan was for a backup
   std::uint32_t count = 0;      // with RangeShape::count: the number of records on this page
   bool is_shaped = false;       // repeats Scan::is_shaped(); false from an older node
+  BytesView receipt = {};       ///< as in GetReply
 };
 
 /// Deletes the records of one partition key, or a range of them. The node works for a limited time.
@@ -230,13 +240,15 @@ struct RemoveRange {
   Sloppy sloppy = Sloppy::bucket_default;
   /// The node deletes no record that it has read after this wall-clock time. 0 allows any time.
   std::uint64_t not_after_ms = 0;
-  bool is_raw = false;  ///< allows the request in a linearizable bucket that holds Redis keys
+  bool is_raw = false;     ///< allows the request in a linearizable bucket that holds Redis keys
+  BytesView session = {};  ///< as in Get
 };
 
 struct RemoveRangeReply {
   std::uint64_t removed = 0;
   bool has_more = false;         ///< the node has not reached the end of the range
   BytesView next_sort_key = {};  ///< with `has_more`: the `sort_key_from` of the next request
+  BytesView receipt = {};        ///< as in GetReply
 };
 
 struct RingRequest {
@@ -419,6 +431,7 @@ struct TreeDifference {
 struct TreeRootsReply {
   std::vector<TreeState> states;  // the result of comparing each root in the request
   std::vector<TreeDifference> differing;
+  std::uint64_t clock_ms = 0;  ///< the responder's time; 0 if it has no agreed time
 };
 
 /// Asks for the 16 child cells of each cell in `parents`. All parents are on one level.

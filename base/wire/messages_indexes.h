@@ -39,6 +39,7 @@ struct Find {
   Quorum r = {};
   bool descends = false;
   RangeShape shape = RangeShape::records;
+  BytesView session = {};  ///< as in Get
 };
 
 /// A page may be short or empty, although more pages follow.
@@ -46,6 +47,7 @@ struct FindReply {
   std::vector<ScanEntry> entries = {};
   BytesView cursor = {};    ///< empty on the last page
   std::uint32_t count = 0;  ///< with RangeShape::count: the number of records on this page
+  BytesView receipt = {};   ///< as in GetReply
 };
 
 /// A range of positions. It includes `from`, but not `to`.
@@ -66,6 +68,7 @@ struct IndexScan {
   bool descends = false;
   bool has_token = false;  ///< if true, only the entries of records with `token` are sent
   std::uint64_t token = 0;
+  bool for_session = false;
 };
 
 struct IndexEntry {
@@ -79,6 +82,7 @@ struct IndexScanReply {
   /// For each partition, the configuration in which the shard's copy answers reads, or 0. The list
   /// is empty if the shard has the sender's epoch, and all its copies answer reads.
   std::vector<std::uint64_t> configurations = {};
+  std::uint64_t horizon_ms = 0;  ///< with `for_session`: the lowest horizon of the shard's copies
 };
 
 }  // namespace coterie::wire

@@ -109,6 +109,7 @@ Result<void> check_protocol(const Settings& settings) {
     return wrong(
         "TLS and accounts need --protocol coterie; for the Redis port, use redis-benchmark");
   }
+  if (settings.has_sessions) return wrong("--sessions needs --protocol coterie");
   if (settings.is_adding || settings.mix.read_modify_write > 0) {
     return wrong("--add and workload f need --protocol coterie");
   }
@@ -209,6 +210,8 @@ void add_work_options(CLI::App& app, Settings& out, Raw& raw) {
   app.add_flag(
       "--add", out.is_adding,
       "add 1 to a record instead of putting a value; the bucket must be linearizable or merge");
+  app.add_flag("--sessions", out.has_sessions,
+               "make each connection a session, which reads its own writes and never backwards");
   app.add_flag("--load", out.is_loading,
                "write all records before the run, as fast as the cluster takes them");
   app.add_flag(

@@ -30,6 +30,7 @@ Json json_of(const Settings& settings) {
   return {{"seeds", seeds},
           {"protocol", settings.protocol},
           {"add", settings.is_adding},
+          {"sessions", settings.has_sessions},
           {"bucket", settings.bucket},
           {"key_prefix", settings.key_prefix},
           {"r", settings.r.count},

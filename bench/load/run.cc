@@ -306,6 +306,7 @@ MakeSession coterie_target(const Settings& settings, KeySpace& space) {
                            .r = settings.r,
                            .w = settings.w,
                            .is_adding = settings.is_adding,
+                           .has_sessions = settings.has_sessions,
                            .tls = settings.access.loaded_tls},
                           space);
 }

@@ -63,6 +63,7 @@ struct Settings {
 
   client::Quorum r;
   client::Quorum w;
+  bool has_sessions = false;  ///< each connection is one client::Session
   std::string site;
   std::chrono::milliseconds deadline{5000};
   std::uint64_t random_seed = 1;

@@ -18,6 +18,7 @@ class CoterieSession final : public Session {
         space_(space),
         r_(target.r),
         w_(target.w),
+        session_(target.has_sessions ? client::Session::begin() : client::Session()),
         is_adding_(target.is_adding),
         // The client's random numbers must not depend on --random-seed. Otherwise two benchmarks
         // with the same seed would use the same request ids, and nodes would mistake the second
@@ -50,7 +51,7 @@ class CoterieSession final : public Session {
  private:
   void read(const Flight& flight) {
     core_.get(
-        space_.key(flight.operation.record), {.r = r_},
+        space_.key(flight.operation.record), {.r = r_, .session = session_},
         [this, flight](Result<client::GetResult> result) { on_read(flight, std::move(result)); });
   }
 
@@ -58,11 +59,11 @@ class CoterieSession final : public Session {
     if (is_adding_) return is_linearizable_ ? add(flight) : add_to_counter(flight);
     // Send no context with a put to a linearizable bucket. There the context acts as a condition,
     // so concurrent puts would fail.
-    core_.write(client::Write::put(space_.key(flight.operation.record), listener_.next_value(),
-                                   is_linearizable_ ? client::Context{} : context),
-                {.w = w_}, [this, flight](const Result<client::PutResult>& result) {
-                  on_written(flight, result);
-                });
+    core_.write(
+        client::Write::put(space_.key(flight.operation.record), listener_.next_value(),
+                           is_linearizable_ ? client::Context{} : context),
+        {.w = w_, .session = session_},
+        [this, flight](const Result<client::PutResult>& result) { on_written(flight, result); });
   }
 
   void add(const Flight& flight) {
@@ -80,7 +81,8 @@ class CoterieSession final : public Session {
 
   void add_to_counter(const Flight& flight) {
     core_.write(
-        client::ValueChange().add(1).of(space_.key(flight.operation.record)), {.w = w_, .r = r_},
+        client::ValueChange().add(1).of(space_.key(flight.operation.record)),
+        {.w = w_, .r = r_, .session = session_},
         [this, flight](const Result<client::PutResult>& result) { on_written(flight, result); });
   }
 
@@ -114,6 +116,7 @@ class CoterieSession final : public Session {
   KeySpace& space_;
   client::Quorum r_;
   client::Quorum w_;
+  client::Session session_;
   bool is_adding_;
   bool is_linearizable_ = false;
   client::ClientCore core_;

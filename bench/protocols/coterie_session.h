@@ -16,7 +16,8 @@ struct CoterieTarget {
   client::Options client;
   client::Quorum r;
   client::Quorum w;
-  bool is_adding = false;         ///< if true, writes add 1 instead of putting a value
+  bool is_adding = false;  ///< if true, writes add 1 instead of putting a value
+  bool has_sessions = false;
   std::shared_ptr<Tls> tls = {};  ///< the TLS setup, or null if TLS is off
 };
 

@@ -16,6 +16,7 @@
 #include "client/changes.h"
 #include "client/core/backup_request.h"
 #include "client/core/links.h"
+#include "client/core/session_use.h"
 #include "client/query.h"
 #include "client/requests.h"
 
@@ -142,6 +143,7 @@ struct Call {
   /// The last attempt of such a change that was not marked as a retry (ChangeName::age_ms).
   TryId first_try;
   WriteWindow window;
+  SessionUse session;
 
   [[nodiscard]] bool removes_range() const {
     return std::holds_alternative<RemoveRangeCall>(request);

@@ -116,13 +116,14 @@ void ClientCore::get(Key key, const GetOptions& options, Callback<GetResult> don
 Callback<GetResult> ClientCore::resolving(const Key& key, const GetOptions& options,
                                           Callback<GetResult> done) {
   const Instant ends = env_.clock.now() + options.deadline.value_or(options_.deadline);
-  return [this, key = Key(key), ends, resolver = options.resolver,
+  return [this, key = Key(key), ends, resolver = options.resolver, session = options.session,
           done = std::move(done)](Result<GetResult> read) mutable {
     if (!read || read->siblings.size() < 2) return done(std::move(read));
     ++counters_.resolved;
     Write back = resolve_siblings(std::move(key), *read, resolver);
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(ends - env_.clock.now());
-    const PutOptions put{.deadline = std::max(left, std::chrono::milliseconds(1))};
+    const PutOptions put{.deadline = std::max(left, std::chrono::milliseconds(1)),
+                         .session = session};
     write(std::move(back), put,
           [read = std::move(*read), done = std::move(done)](Result<PutResult> written) mutable {
             // Return the merged value even if writing it back failed. The next read will merge the
@@ -528,8 +529,10 @@ std::optional<Bytes> ClientCore::next_frame(CallId id, TryId try_id, RunId run,
 Bytes ClientCore::frame_of(Call& call, const Bucket& bucket, TryId try_id, Instant now) {
   const wire::Envelope envelope{.request_id = try_id.value,
                                 .deadline_ms = wire_deadline_ms(call.deadline - now)};
+  const BytesView demand = bucket.is_linearizable() ? BytesView() : demand_of(call, bucket.id);
   if (call.removes_range()) {
-    return encode(call.request, bucket.id, envelope, {removal_window(call, source_.ring())});
+    return encode(call.request, bucket.id, envelope, {removal_window(call, source_.ring())},
+                  demand);
   }
   const auto* scan = std::get_if<ScanCall>(&call.request);
   const bool is_plain = std::holds_alternative<FrameCall>(call.request) || call.is_query() ||
@@ -539,7 +542,8 @@ Bytes ClientCore::frame_of(Call& call, const Bucket& bucket, TryId try_id, Insta
   };
   if (is_plain || !bucket.is_linearizable()) {
     return encode(call.request, bucket.id, envelope,
-                  {call.is_write() ? window() : 0, call.window.abandoned_ms(), call.is_in_doubt});
+                  {call.is_write() ? window() : 0, call.window.abandoned_ms(), call.is_in_doubt},
+                  demand);
   }
   const bool follows_silence = call.last_sent_error && call.last_sent_error->code == ErrorCode::io;
   if (!call.is_write()) {
@@ -623,8 +627,8 @@ void ClientCore::on_reply(const Links::Sent& sent, const wire::FrameHeader& head
       note_late_error(*call, error->code, now);
       return on_failure(*call, wire::to_error(*error), true);
     }
-  } else if (auto reply =
-                 read_reply(call->request, header.kind, body, source_.ring().epoch->partitions());
+  } else if (auto reply = read_reply(call->request, header.kind, body,
+                                     source_.ring().epoch->partitions(), call->session);
              reply || reply.error().code == ErrorCode::condition_failed ||
              reply.error().code == ErrorCode::unsupported_version) {
     health_.on_answer(sent.target.node, now);

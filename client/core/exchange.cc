@@ -50,6 +50,9 @@ Result<void> validate(Quorum quorum) {
 
 Result<void> validate(const GetCall& get) {
   if (auto fine = validate(get.options.r); !fine) return fine;
+  if (get.options.at_least.version().size() > limits::context_bytes) {
+    return fail(ErrorCode::too_large, "`at_least` is too long; pass a context unchanged");
+  }
   return validate(get.key);
 }
 
@@ -141,11 +144,36 @@ std::unexpected<Error> lacks_shaped_scans() {
   return needs_newer_nodes("scan in descending order, or return only keys or a count");
 }
 
+std::unexpected<Error> lacks_sessions() {
+  return needs_newer_nodes("serve a session, or a get with `at_least`");
+}
+
 std::unexpected<Error> answers_another_request() {
   return fail(ErrorCode::corrupt, "the node sent an answer to another kind of request");
 }
 
-Bytes encode_scan(const ScanCall& scan, BucketId bucket, const wire::Envelope& envelope) {
+/// Decodes a reply, and hands its receipt to the call's session.
+template <class Message>
+Result<Message> decode_in(const SessionUse& session, BytesView body) {
+  auto reply = wire::decode<Message>(body);
+  if (auto noted = reply ? session.note(reply->receipt) : Result<void>(); !noted) {
+    return std::unexpected(noted.error());
+  }
+  return reply;
+}
+
+const Session* session_of(const Call::Request& request) {
+  const auto in_options = [](const auto& call) -> const Session* {
+    if constexpr (requires { call.options.session; }) {
+      if (call.options.session) return &call.options.session;
+    }
+    return nullptr;
+  };
+  return std::visit(in_options, request);
+}
+
+Bytes encode_scan(const ScanCall& scan, BucketId bucket, const wire::Envelope& envelope,
+                  BytesView demand) {
   const wire::SortKeyRange bounds = bounds_of(scan.range);
   return wire::encode(wire::Scan{.bucket = bucket,
                                  .partition = scan.partition,
@@ -156,7 +184,8 @@ Bytes encode_scan(const ScanCall& scan, BucketId bucket, const wire::Envelope& e
                                  .limit_records = scan.options.page_records,
                                  .r = scan.options.r,
                                  .descends = scan.options.descending,
-                                 .shape = scan.options.shape},
+                                 .shape = scan.options.shape,
+                                 .session = demand},
                       envelope);
 }
 
@@ -172,7 +201,7 @@ Bytes encode_range_read(const ScanCall& scan) {
 }
 
 Bytes encode_removal(const RemoveRangeCall& call, BucketId bucket, const wire::Envelope& envelope,
-                     std::uint64_t not_after_ms) {
+                     std::uint64_t not_after_ms, BytesView demand) {
   const wire::SortKeyRange bounds = bounds_of(call.range);
   return wire::encode(wire::RemoveRange{.bucket = bucket,
                                         .partition_key = call.range.partition_key,
@@ -183,12 +212,13 @@ Bytes encode_removal(const RemoveRangeCall& call, BucketId bucket, const wire::E
                                         .durability = call.options.durability,
                                         .sloppy = call.options.sloppy,
                                         .not_after_ms = not_after_ms,
-                                        .is_raw = call.options.raw},
+                                        .is_raw = call.options.raw,
+                                        .session = demand},
                       envelope);
 }
 
-Result<Reply> read_removal(const RemoveRangeCall& call, BytesView body) {
-  const auto reply = wire::decode<wire::RemoveRangeReply>(body);
+Result<Reply> read_removal(const RemoveRangeCall& call, BytesView body, const SessionUse& session) {
+  const auto reply = decode_in<wire::RemoveRangeReply>(session, body);
   if (!reply) return std::unexpected(reply.error());
   // The caller continues at `next_sort_key`, so that key must not be lower than the range's start.
   return RemovedRange{
@@ -337,23 +367,25 @@ Context own(BytesView context) {
   return Context::from_bytes(Bytes(context));
 }
 
-Result<Reply> read_get(BytesView body) {
-  const auto reply = wire::decode<wire::GetReply>(body);
+Result<Reply> read_get(const GetCall& get, BytesView body, const SessionUse& session) {
+  const auto reply = decode_in<wire::GetReply>(session, body);
   if (!reply) return std::unexpected(reply.error());
+  if (!get.options.at_least.version().empty() && reply->receipt.empty()) return lacks_sessions();
   return GetResult{.context = own(reply->context),
                    .siblings = own(reply->siblings),
                    .is_weak = reply->weak,
                    .stand_ins = reply->stand_ins};
 }
 
-Result<Reply> read_put(const Write& write, BytesView body) {
-  const auto reply = wire::decode<wire::PutReply>(body);
+Result<Reply> read_put(const Write& write, BytesView body, const SessionUse& session) {
+  const auto reply = decode_in<wire::PutReply>(session, body);
   if (!reply) return std::unexpected(reply.error());
   PutResult out{.context = own(reply->context),
                 .siblings = reply->siblings,
                 .is_weak = reply->weak,
                 .stand_ins = reply->stand_ins};
   if (!write.is_change) return out;
+  out.context = Context::of_change(Bytes(reply->version));
   const auto outcomes = merging::decode_outcomes(reply->outcomes);
   if (!outcomes || outcomes->size() != merging::decode_change(write.value)->operations.size()) {
     return fail(ErrorCode::corrupt, "the outcomes do not fit the change");
@@ -377,9 +409,9 @@ std::vector<ScanRecord> own_records(const std::vector<wire::ScanEntry>& entries)
   return out;
 }
 
-Result<Reply> read_found(wire::Kind kind, BytesView body) {
+Result<Reply> read_found(wire::Kind kind, BytesView body, const SessionUse& session) {
   if (kind != wire::Kind::find_reply) return answers_another_request();
-  const auto reply = wire::decode<wire::FindReply>(body);
+  const auto reply = decode_in<wire::FindReply>(session, body);
   if (!reply) return std::unexpected(reply.error());
   return ScanPage{.records = own_records(reply->entries),
                   .next = {Bytes(reply->cursor)},
@@ -387,8 +419,9 @@ Result<Reply> read_found(wire::Kind kind, BytesView body) {
                   .count = reply->count};
 }
 
-Result<Reply> read_scan(const ScanCall& scan, BytesView body, std::uint32_t partitions) {
-  const auto reply = wire::decode<wire::ScanReply>(body);
+Result<Reply> read_scan(const ScanCall& scan, BytesView body, std::uint32_t partitions,
+                        const SessionUse& session) {
+  const auto reply = decode_in<wire::ScanReply>(session, body);
   if (!reply) return std::unexpected(reply.error());
   if (is_shaped(scan.options) && !reply->is_shaped) return lacks_shaped_scans();
   ScanPage page{.records = own_records(reply->entries), .count = reply->count};
@@ -548,6 +581,11 @@ Result<void> check_features(const Call::Request& request, std::uint64_t features
   if (std::holds_alternative<FindCall>(request) && (features & wire::indexes_feature) == 0) {
     return needs_newer_nodes("answer queries");
   }
+  if ((features & wire::sessions_feature) == 0) {
+    const auto* get = std::get_if<GetCall>(&request);
+    const bool has_floor = get != nullptr && !get->options.at_least.version().empty();
+    if (has_floor || session_of(request) != nullptr) return lacks_sessions();
+  }
   if ((features & wire::ranges_feature) != 0) return {};
   if (std::holds_alternative<RemoveRangeCall>(request)) return needs_newer_nodes("delete a range");
   const auto* scan = std::get_if<ScanCall>(&request);
@@ -563,13 +601,35 @@ Result<void> bind_scan(Call::Request& request, const Epoch& epoch, const Bucket&
   return std::unexpected(wire::cursor_of_another_order());
 }
 
+BytesView demand_of(Call& call, BucketId bucket) {
+  const Session* session = session_of(call.request);
+  if (session == nullptr) return {};
+  const auto scope_of = [bucket](const auto& asked) {
+    if constexpr (requires { asked.write.key; }) {
+      return session::Scope::of_key(bucket, asked.write.key.partition_key,
+                                    asked.write.key.sort_key);
+    } else if constexpr (requires { asked.key; }) {
+      return session::Scope::of_key(bucket, asked.key.partition_key, asked.key.sort_key);
+    } else if constexpr (requires { asked.range; }) {
+      return session::Scope::of_range(bucket, asked.range.partition_key);
+    } else if constexpr (requires { asked.query; }) {
+      return session::Scope::of_range(bucket, asked.query.partition_key);
+    } else {
+      return session::Scope();
+    }
+  };
+  return call.session.demand(*session, std::visit(scope_of, call.request));
+}
+
 Bytes encode(const Call::Request& request, BucketId bucket, const wire::Envelope& envelope,
-             const PutAttempt& attempt) {
+             const PutAttempt& attempt, BytesView demand) {
   return std::visit(
       Visitor{[&](const GetCall& get) {
                 return wire::encode(wire::Get{.key = wire_key(get.key, bucket),
                                               .r = get.options.r,
-                                              .sloppy = get.options.sloppy},
+                                              .sloppy = get.options.sloppy,
+                                              .session = demand,
+                                              .at_least = get.options.at_least.version()},
                                     envelope);
               },
               [&](const WriteCall& call) {
@@ -590,14 +650,15 @@ Bytes encode(const Call::Request& request, BucketId bucket, const wire::Envelope
                               .is_change = call.write.is_change,
                               .is_retry = call.write.is_change && attempt.is_retry,
                               .r = call.options.r,
-                              .expires_ms = call.write.expires_ms},
+                              .expires_ms = call.write.expires_ms,
+                              .session = demand},
                     envelope);
               },
-              [&](const ScanCall& scan) { return encode_scan(scan, bucket, envelope); },
+              [&](const ScanCall& scan) { return encode_scan(scan, bucket, envelope, demand); },
               [&](const RemoveRangeCall& call) {
-                return encode_removal(call, bucket, envelope, attempt.not_after_ms);
+                return encode_removal(call, bucket, envelope, attempt.not_after_ms, demand);
               },
-              [&](const FindCall& call) { return encode_find(call, bucket, envelope); },
+              [&](const FindCall& call) { return encode_find(call, bucket, envelope, demand); },
               [&](const FrameCall& call) { return in_envelope(call.frame, envelope); },
               [&](const auto&) { return encode_apply(request, bucket, {}, envelope); }},
       request);
@@ -671,25 +732,25 @@ Bytes encode_apply(const Call::Request& request, BucketId bucket, const ChangeNa
 }
 
 Result<Reply> read_reply(const Call::Request& request, wire::Kind kind, BytesView body,
-                         std::uint32_t partitions) {
+                         std::uint32_t partitions, const SessionUse& session) {
   if (std::holds_alternative<FrameCall>(request)) return Bytes(body);
-  if (std::holds_alternative<FindCall>(request)) return read_found(kind, body);
+  if (std::holds_alternative<FindCall>(request)) return read_found(kind, body, session);
   if (kind == wire::Kind::get_reply && std::holds_alternative<GetCall>(request)) {
-    return read_get(body);
+    return read_get(std::get<GetCall>(request), body, session);
   }
   if (kind == wire::Kind::put_reply && std::holds_alternative<WriteCall>(request)) {
-    return read_put(std::get<WriteCall>(request).write, body);
+    return read_put(std::get<WriteCall>(request).write, body, session);
   }
   if (const auto* scan = std::get_if<ScanCall>(&request);
       kind == wire::Kind::scan_reply && scan != nullptr) {
-    return read_scan(*scan, body, partitions);
+    return read_scan(*scan, body, partitions, session);
   }
   if (kind == wire::Kind::scan_reply && std::holds_alternative<BackupCall>(request)) {
     return read_backup_page(body);
   }
   const auto* removal = std::get_if<RemoveRangeCall>(&request);
   if (kind == wire::Kind::remove_range_reply && removal != nullptr) {
-    return read_removal(*removal, body);
+    return read_removal(*removal, body, session);
   }
   if (kind == wire::Kind::apply_reply && removal == nullptr) return read_applied(request, body);
   return answers_another_request();

@@ -44,7 +44,10 @@ struct PutAttempt {
   bool is_retry = false;  ///< true if an earlier attempt is in doubt
 };
 [[nodiscard]] Bytes encode(const Call::Request& request, BucketId bucket,
-                           const wire::Envelope& envelope, const PutAttempt& attempt = {});
+                           const wire::Envelope& envelope, const PutAttempt& attempt = {},
+                           BytesView demand = {});
+/// Returns the floors that the call's session has for it, or nothing if it has no session.
+[[nodiscard]] BytesView demand_of(Call& call, BucketId bucket);
 /// Identifies a request to a linearizable bucket. If the client sends a change again, the nodes
 /// recognize it by its id and do not execute it twice.
 struct ChangeName {
@@ -66,9 +69,11 @@ struct ChangeName {
 using Reply = std::variant<GetResult, PutResult, ScanPage, Applied, Bytes, RemovedRange>;
 /// Decodes the body of a reply. Errors: `corrupt` if the body is damaged or does not fit the
 /// request; `condition_failed` if a write in a linearizable bucket had an outdated context;
-/// `unsupported_version` if an older node has ignored the direction or the shape of a scan.
+/// `unsupported_version` if an older node has ignored the direction or the shape of a scan, a
+/// session, or GetOptions::at_least.
 [[nodiscard]] Result<Reply> read_reply(const Call::Request& request, wire::Kind kind,
-                                       BytesView body, std::uint32_t partitions);
+                                       BytesView body, std::uint32_t partitions,
+                                       const SessionUse& session);
 
 /// Sets the field `other_site` of the result, if this kind of result has that field.
 void note_other_site(Reply& reply, const std::string& site);

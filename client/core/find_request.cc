@@ -70,7 +70,8 @@ std::size_t bytes_of_find(const FindCall& call) {
   return bytes;
 }
 
-Bytes encode_find(const FindCall& call, BucketId bucket, const wire::Envelope& envelope) {
+Bytes encode_find(const FindCall& call, BucketId bucket, const wire::Envelope& envelope,
+                  BytesView demand) {
   const Query& query = call.query;
   wire::Find find{.bucket = bucket,
                   .index = query.index,
@@ -79,7 +80,8 @@ Bytes encode_find(const FindCall& call, BucketId bucket, const wire::Envelope& e
                   .limit_records = call.options.page_records,
                   .r = call.options.r,
                   .descends = query.descending,
-                  .shape = call.options.shape};
+                  .shape = call.options.shape,
+                  .session = demand};
   for (const QueryValue& value : query.equal) find.equal.push_back(wire_query_value(value));
   if (query.from) find.from = wire_query_value(*query.from);
   if (query.to) find.to = wire_query_value(*query.to);

@@ -15,7 +15,7 @@ namespace coterie::client {
 /// Returns how much memory a query takes while it is in progress.
 [[nodiscard]] std::size_t bytes_of_find(const FindCall& call);
 [[nodiscard]] Bytes encode_find(const FindCall& call, BucketId bucket,
-                                const wire::Envelope& envelope);
+                                const wire::Envelope& envelope, BytesView demand);
 
 /// Returns true if a node has asked for a long wait before the next query, as it does during the
 /// build of an index. Other nodes would say the same, so the caller gets this error at once.

@@ -28,6 +28,7 @@ paths:
       - $ref: "#/components/parameters/key_encoding"
       - $ref: "#/components/parameters/r"
       - $ref: "#/components/parameters/sloppy"
+      - $ref: "#/components/parameters/session"
     get:
       operationId: get
       summary: Reads a key. HEAD works too.
@@ -39,6 +40,10 @@ paths:
           in: query
           description: With `raw`, a single text is the body of the answer, and everything else is a Record. With `json`, a text is a Record too.
           schema: {enum: [raw, json], default: raw}
+        - name: Coterie-At-Least
+          in: header
+          description: The context of an earlier read or write of this key, or the `version` of a change. The answer is not older.
+          schema: {$ref: "#/components/schemas/Context"}
         - name: If-Match
           in: header
           description: A list of ETags, or `*`. The answer is 412 unless the record has one of them. A weak tag never matches.
@@ -52,6 +57,7 @@ paths:
           description: The key has one value. The content type tells the two forms apart.
           headers:
             Coterie-Warning: {$ref: "#/components/headers/Warning"}
+            Coterie-Session: {$ref: "#/components/headers/Session"}
             Coterie-Context: {$ref: "#/components/headers/Context"}
             Coterie-Timestamp: {description: Of a raw value in an eventual bucket., schema: {$ref: "#/components/schemas/Int64"}}
             Coterie-Expires-Ms: {description: Of a raw value that expires., schema: {type: string, pattern: "^[0-9]+$"}}
@@ -65,6 +71,7 @@ paths:
           description: The key has siblings. Merge them, and put the result with this context.
           headers:
             Coterie-Warning: {$ref: "#/components/headers/Warning"}
+            Coterie-Session: {$ref: "#/components/headers/Session"}
             Coterie-Context: {$ref: "#/components/headers/Context"}
             Coterie-Weak: {$ref: "#/components/headers/Weak"}
             Coterie-Stand-Ins: {$ref: "#/components/headers/StandIns"}
@@ -74,6 +81,7 @@ paths:
           description: The record matches `If-None-Match`.
           headers:
             Coterie-Warning: {$ref: "#/components/headers/Warning"}
+            Coterie-Session: {$ref: "#/components/headers/Session"}
             Coterie-Context: {$ref: "#/components/headers/Context"}
             Coterie-Weak: {$ref: "#/components/headers/Weak"}
             Coterie-Stand-Ins: {$ref: "#/components/headers/StandIns"}
@@ -82,6 +90,7 @@ paths:
           description: The key has no value (`not_found`, with a context for the next put), or the bucket does not exist (`unknown_bucket`, which is `retryable` only while this node may be behind the others).
           headers:
             Coterie-Warning: {$ref: "#/components/headers/Warning"}
+            Coterie-Session: {$ref: "#/components/headers/Session"}
             Coterie-Context: {schema: {$ref: "#/components/schemas/Context"}}
             Coterie-Weak: {$ref: "#/components/headers/Weak"}
             Coterie-Stand-Ins: {$ref: "#/components/headers/StandIns"}
@@ -91,6 +100,7 @@ paths:
           description: The record does not match `If-Match` (`condition_failed`).
           headers:
             Coterie-Warning: {$ref: "#/components/headers/Warning"}
+            Coterie-Session: {$ref: "#/components/headers/Session"}
             Coterie-Context: {$ref: "#/components/headers/Context"}
             Coterie-Weak: {$ref: "#/components/headers/Weak"}
             Coterie-Stand-Ins: {$ref: "#/components/headers/StandIns"}
@@ -162,6 +172,7 @@ paths:
       - $ref: "#/components/parameters/key_encoding"
       - $ref: "#/components/parameters/r"
       - $ref: "#/components/parameters/sloppy"
+      - $ref: "#/components/parameters/session"
     get:
       operationId: range
       summary: Reads one page of the records of a partition key, in the order of their sort keys, or one page of the whole bucket.
@@ -183,6 +194,7 @@ paths:
           description: A page. It may be short or empty although more follow.
           headers:
             Coterie-Warning: {$ref: "#/components/headers/Warning"}
+            Coterie-Session: {$ref: "#/components/headers/Session"}
           content:
             application/json:
               schema:
@@ -210,6 +222,7 @@ paths:
           description: The node has deleted the range, or a part of it.
           headers:
             Coterie-Warning: {$ref: "#/components/headers/Warning"}
+            Coterie-Session: {$ref: "#/components/headers/Session"}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Deleted"}}
         default: {$ref: "#/components/responses/Failure"}
@@ -239,6 +252,7 @@ paths:
       While the index is being built, the answer is 503 with `Retry-After`.
     parameters:
       - $ref: "#/components/parameters/bucket"
+      - $ref: "#/components/parameters/session"
       - {name: index, in: path, required: true, description: The name of the index., schema: {type: string, minLength: 1}}
       - {name: key, in: query, description: Only the records of this partition key match., schema: {type: string, minLength: 1}}
       - $ref: "#/components/parameters/key_encoding"
@@ -287,6 +301,7 @@ paths:
         A malformed request also fails alone. The whole batch fails only if the body is no list of requests, or is too large.
       parameters:
         - $ref: "#/components/parameters/bucket"
+        - $ref: "#/components/parameters/session"
         - $ref: "#/components/parameters/r"
         - $ref: "#/components/parameters/w"
         - $ref: "#/components/parameters/sloppy"
@@ -306,6 +321,7 @@ paths:
           description: One result for each request, in their order.
           headers:
             Coterie-Warning: {$ref: "#/components/headers/Warning"}
+            Coterie-Session: {$ref: "#/components/headers/Session"}
           content:
             application/json:
               schema:
@@ -330,6 +346,7 @@ paths:
           description: All steps were applied, or a condition did not hold and none was.
           headers:
             Coterie-Warning: {$ref: "#/components/headers/Warning"}
+            Coterie-Session: {$ref: "#/components/headers/Session"}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Applied"}}
         default: {$ref: "#/components/responses/Failure"}
@@ -508,6 +525,13 @@ components:
         In an `lww` bucket, the later write wins whatever it has seen.
         Without this header, the write replaces the values that the key has now.
       schema: {$ref: "#/components/schemas/Context"}
+    session:
+      name: Coterie-Session
+      in: header
+      description: |
+        The token of a session (docs/guides/sessions.md), or `none` to begin one. The answer has the next token.
+        Several tokens may be joined with dots. Requests that read and write no eventual records only pass the token on.
+      schema: {type: string, maxLength: 24576}
     if_match:
       name: If-Match
       in: header
@@ -522,6 +546,7 @@ components:
   headers:
     Context: {required: true, schema: {$ref: "#/components/schemas/Context"}}
     ETag: {description: "In a linearizable bucket, the record's revision in quotes.", schema: {type: string, pattern: '^"[0-9]+"$'}}
+    Session: {description: The next token; present if the request had one., schema: {type: string, pattern: "^[A-Za-z0-9._-]+$", maxLength: 3000}}
     Weak: {description: Present if fewer owners took part than the bucket asks for., schema: {const: "true"}}
     Warning: {description: "Present in a linearizable Redis database, whose keys this port does not serve. A text for people.", schema: {type: string}}
     StandIns: {description: Present if other nodes stood in for owners., schema: {type: string, pattern: "^[0-9]+$"}}
@@ -532,12 +557,15 @@ components:
       headers:
         Coterie-Context: {$ref: "#/components/headers/Context"}
         Coterie-Warning: {$ref: "#/components/headers/Warning"}
+        Coterie-Session: {$ref: "#/components/headers/Session"}
         Coterie-Siblings: {required: true, description: How many values the key has now., schema: {type: string, pattern: "^[0-9]+$"}}
         Coterie-Weak: {$ref: "#/components/headers/Weak"}
         Coterie-Stand-Ins: {$ref: "#/components/headers/StandIns"}
         ETag: {$ref: "#/components/headers/ETag"}
     Found:
       description: A page of a query. It may be short or empty although more follow.
+      headers:
+        Coterie-Session: {$ref: "#/components/headers/Session"}
       content:
         application/json:
           schema:
@@ -590,6 +618,7 @@ components:
       headers:
         Retry-After: {description: "The seconds to wait, rounded up. Present with 429, and with a 503 whose error has `retry_after_ms`.", schema: {type: string, pattern: "^[0-9]+$"}}
         Coterie-Warning: {$ref: "#/components/headers/Warning"}
+        Coterie-Session: {$ref: "#/components/headers/Session"}
       content:
         application/json: {schema: {$ref: "#/components/schemas/Failure"}}
 
@@ -812,6 +841,7 @@ components:
             properties:
               outcome: {description: 'The new count after an addition. Otherwise "1" if something changed, and "0" if not.', $ref: "#/components/schemas/Int64"}
               value: {description: "For `read`, if the key has a value.", $ref: "#/components/schemas/Value"}
+        version: {description: "Stands for this change in `Coterie-At-Least`.", $ref: "#/components/schemas/Context"}
         weak: {const: true}
         stand_ins: {type: integer}
 

@@ -44,6 +44,7 @@ class ClampedClock final : public Clock {
   }
   /// Returns true if wall_now() has been compared with another clock, or needs none.
   [[nodiscard]] bool is_verified() const { return trust_ != ClockTrust::unverified; }
+  [[nodiscard]] bool is_agreed() const { return trust_ == ClockTrust::agreed; }
   /// Returns a time that has certainly passed. Background work erases by this time.
   [[nodiscard]] WallTime passed() const { return std::min(wall_now(), trusted_until()); }
   [[nodiscard]] std::uint64_t readings_clamped() const { return readings_clamped_; }

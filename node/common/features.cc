@@ -71,6 +71,7 @@ constexpr auto feature_rows = std::to_array<FeatureRow>({
      [](const EpochContents& e) {
        return has_indexes(e.buckets) && !is_planted("index old release");
      }},
+    {wire::sessions_feature, "sessions"},
 });
 static_assert(wire::own_features ==
               std::accumulate(feature_rows.begin(), feature_rows.end(), std::uint64_t{0},

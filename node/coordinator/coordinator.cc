@@ -29,7 +29,7 @@ Coordinator::Coordinator(NodeId self, const RecordRoles& roles, LocalReplica& lo
     : parts_{.self = self, .roles = roles, .local = local, .outbox = outbox, .options = options},
       puts_(parts_),
       gets_(parts_),
-      merging_puts_(parts_, puts_, gets_),
+      reading_puts_(parts_, puts_, gets_),
       scans_(parts_),
       applies_(parts_) {}
 
@@ -40,7 +40,9 @@ void Coordinator::put(const Request& request, BytesView key, const wire::Put& pu
                           .placement = request.placement,
                           .key = key,
                           .put = put};
-  request.bucket.is_merging() ? merging_puts_.start(start, now) : puts_.start(start, now);
+  const bool may_read = request.bucket.is_merging() ||
+                        (request.bucket.resolver == Resolver::lww && !put.session.empty());
+  may_read ? reading_puts_.start(start, now) : puts_.start(start, now);
 }
 
 bool Coordinator::remembers(RequestId id, const Now& now) {
@@ -113,6 +115,7 @@ void Coordinator::on_reply(Tag tag, NodeId from, const wire::ReplicaWriteReply&,
   if (parts.kind == Kind::get && parts.purpose == Purpose::repair) {
     gets_.on_repaired(parts, from, now);
   }
+  if (parts.kind == Kind::scan) scans_.on_repaired(parts, from, now);
   if (parts.kind != Kind::apply) return;
   parts_.owner_times.on_accepted(parts.operation, from, now.time);
   applies_.on_reply(parts, from, wire::ReplicaWriteReply{}, now);

@@ -14,7 +14,7 @@
 #include "node/coordinator/common/parts.h"
 #include "node/coordinator/common/placement.h"
 #include "node/coordinator/linearizable/applies.h"
-#include "node/coordinator/merging_puts.h"
+#include "node/coordinator/reading_puts.h"
 #include "node/coordinator/reads/gets.h"
 #include "node/coordinator/reads/scans.h"
 #include "node/coordinator/writes/puts.h"
@@ -160,7 +160,7 @@ class Coordinator {
   Parts parts_;
   Puts puts_;
   Gets gets_;
-  MergingPuts merging_puts_;
+  ReadingPuts reading_puts_;
   Scans scans_;
   Applies applies_;
   std::vector<Tag> due_;  // the timers that on_time() handles; kept only to reuse the memory

@@ -89,8 +89,9 @@ Result<Minted> mint_change(PartitionCopy& copy, BytesView key, const Record& bef
   if (request.is_change) {
     minted.outcomes = *std::move(outcomes);
   } else {
-    minted.context =
-        encode_context(key, context_after(after, *context, last, timestamp, Resolver::merge));
+    ClientContext next = context_after(after, *context, last, timestamp, Resolver::merge);
+    name_write(next.seen, last);
+    minted.context = encode_context(key, next);
   }
   return minted;
 }

@@ -83,6 +83,7 @@ Result<Minted> mint_value(PartitionCopy& copy, BytesView key, const Record& befo
   if (!after) return std::unexpected(after.error());
   ClientContext next = context_after(*after, context, dot, timestamp);
   if (alias) next.seen.add(dot);
+  name_write(next.seen, dot);
   Minted minted{.context = encode_context(key, next),
                 .dot = dot,
                 .timestamp = timestamp,
@@ -95,6 +96,7 @@ Result<Minted> mint_value(PartitionCopy& copy, BytesView key, const Record& befo
 /// attempts. These may be on an owner that is away.
 Result<ClientContext> replaced_by(const MintRequest& request, BytesView key) {
   Result<ClientContext> context = decode_context(key, request.context);
+  if (context) forget_named_writes(context->seen);
   if (!context || request.repeats_after_ms == 0) return context;
   if (request.repeats_after_ms >= limits::timestamp_most >> 16 || request.id.low > sequence_most) {
     return fail(ErrorCode::invalid_argument,

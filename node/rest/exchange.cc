@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/account_limits.h"
+#include "base/session/limits.h"
 #include "node/rest/formats/answers.h"
 #include "node/rest/formats/limits.h"
 #include "node/rest/formats/texts.h"
@@ -95,7 +96,25 @@ bool Exchange::find_route() {
   return true;
 }
 
+bool Exchange::read_session() {
+  for (const auto& [name, token] : request_.headers) {
+    if (name != "coterie-session") continue;
+    if (!session_) session_.emplace(limits::session_joined_bytes);
+    if (const auto added = session_->add_token(token); !added) {
+      session_.reset();
+      refuse(added.error());
+      return false;
+    }
+  }
+  return true;
+}
+
+Bytes Exchange::session_line() const {
+  return session_ ? "Coterie-Session: " + session_->token() + "\r\n" : Bytes();
+}
+
 void Exchange::find_bucket(Duration waited) {
+  if (waited == Duration() && !read_session()) return;
   if (!route_->has_bucket()) return read_body();
   epoch_ = context_.view().epoch;
   bucket_ = epoch_->bucket(bucket_name_);
@@ -198,11 +217,11 @@ std::string Exchange::warning() const {
 
 void Exchange::respond(int status, std::string_view lines, BytesView body) {
   if (lifeline_.is_cut()) return;
-  Bytes with_warning;
+  Bytes more = session_line();
   if (const std::string text = warning(); !text.empty()) {
-    with_warning.append(lines).append("Coterie-Warning: ").append(text).append("\r\n");
-    lines = with_warning;
+    more.append("Coterie-Warning: ").append(text).append("\r\n");
   }
+  if (!more.empty()) lines = more.insert(0, lines);
   connection_.begin_answer(status, lines, request_.method == "HEAD" ? BytesView() : body,
                            body.size());
   end();
@@ -232,8 +251,9 @@ void Exchange::stream(Bytes line) {
     connection_.send(std::move(line));
   } else {
     // The last header makes nginx pass each line on at once.
-    connection_.begin_answer(200, head("application/x-ndjson") + "X-Accel-Buffering: no\r\n", line,
-                             std::nullopt);
+    connection_.begin_answer(
+        200, head("application/x-ndjson") + session_line() + "X-Accel-Buffering: no\r\n", line,
+        std::nullopt);
   }
   if (is_large) bound_unread();
 }

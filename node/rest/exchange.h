@@ -3,10 +3,12 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <utility>
 
 #include "base/lifeline.h"
+#include "base/session/memory.h"
 #include "node/rest/context.h"
 #include "node/rest/formats/url.h"
 #include "node/rest/guard.h"
@@ -53,6 +55,11 @@ class Exchange {
   [[nodiscard]] const Epoch& epoch() const { return *epoch_; }
   [[nodiscard]] const Bucket& bucket() const { return *bucket_; }
   [[nodiscard]] const Lifeline& lifeline() const { return lifeline_; }
+  /// Returns the session of the header Coterie-Session, whose token each answer gets. Returns null
+  /// if there is none, or if the bucket is linearizable and needs none.
+  [[nodiscard]] session::Memory* session() {
+    return session_ && !bucket_->is_linearizable() ? &*session_ : nullptr;
+  }
   [[nodiscard]] bool is_hurried() const { return is_hurried_; }
   /// Returns the text of the header Coterie-Warning, which respond() adds, or an empty text.
   [[nodiscard]] std::string warning() const;
@@ -84,6 +91,8 @@ class Exchange {
 
  private:
   [[nodiscard]] bool find_route();
+  [[nodiscard]] bool read_session();
+  [[nodiscard]] Bytes session_line() const;
   void find_bucket(Duration waited);
   void read_body();
   [[nodiscard]] bool fits(std::uint64_t body_bytes);
@@ -99,6 +108,7 @@ class Exchange {
   Parameters parameters_;
   std::shared_ptr<const Epoch> epoch_;
   const Bucket* bucket_ = nullptr;
+  std::optional<session::Memory> session_;
   Bytes body_;
   std::size_t counted_bytes_ = 0;  // this request's share of Context::body_bytes
   bool reads_body_ = false;

@@ -7,6 +7,7 @@
 #include "base/wire/batch.h"
 #include "base/wire/merging.h"
 #include "node/rest/formats/texts.h"
+#include "node/rest/session_step.h"
 
 namespace coterie::rest {
 namespace {
@@ -64,13 +65,15 @@ wire::Step step_of(const RecordRequest& write) {
 
 void send_put(const Records& records, const RecordRequest& write, Records::Then then,
               bool has_read = false) {
-  auto take = [done = std::move(then)](const Result<wire::PutReply>& reply) mutable {
-    if (!reply) return done(std::unexpected(reply.error()));
+  const SessionStep step(records.session, records.scope_of(write.key, write.sort_key));
+  auto take = [step, done = std::move(then)](const Result<wire::PutReply>& reply) mutable {
+    if (auto taken = step.take(reply); !taken) return done(std::unexpected(taken.error()));
     done(RecordState{.context = reply->context,
                      .siblings = reply->siblings,
                      .outcomes = reply->outcomes,
                      .is_weak = reply->weak,
-                     .stand_ins = reply->stand_ins});
+                     .stand_ins = reply->stand_ins,
+                     .version = reply->version});
   };
   const auto put = has_read ? &service::LocalClient::put_after_read : &service::LocalClient::put;
   (records.client.*put)(
@@ -85,7 +88,8 @@ void send_put(const Records& records, const RecordRequest& write, Records::Then 
        .sloppy = records.quorums.sloppy,
        .is_change = write.kind == RequestKind::change,
        .r = records.bucket.is_merging() ? records.quorum_before_write() : wire::Quorum{},
-       .expires_ms = write.expires_ms},
+       .expires_ms = write.expires_ms,
+       .session = step.demand()},
       records.lifeline.guard(std::move(take)));
 }
 
@@ -132,17 +136,25 @@ wire::Quorum Records::quorum_before_write() const {
   return is_less ? w : r;
 }
 
-void Records::read(BytesView key, BytesView sort_key, Then then) const {
+void Records::read(BytesView key, BytesView sort_key, Then then, BytesView at_least) const {
   if (bucket.is_linearizable())
     return apply_step(*this, key, {.sort_key = sort_key}, std::move(then));
-  auto take = [done = std::move(then)](const Result<wire::GetReply>& reply) mutable {
-    if (!reply) return done(std::unexpected(reply.error()));
+  const SessionStep step(session, scope_of(key, sort_key));
+  auto take = [step, has_floor = !at_least.empty(),
+               done = std::move(then)](const Result<wire::GetReply>& reply) mutable {
+    if (auto taken = step.take(reply); !taken) return done(std::unexpected(taken.error()));
+    if (has_floor && reply->receipt.empty())
+      return done(std::unexpected(session::decode_receipt({}).error()));
     done(RecordState{.context = reply->context,
                      .values = {reply->siblings.data(), reply->siblings.size()},
                      .is_weak = reply->weak,
                      .stand_ins = reply->stand_ins});
   };
-  client.get({.key = {bucket.id, key, sort_key}, .r = quorums.r, .sloppy = quorums.sloppy},
+  client.get({.key = {bucket.id, key, sort_key},
+              .r = quorums.r,
+              .sloppy = quorums.sloppy,
+              .session = step.demand(),
+              .at_least = at_least},
              lifeline.guard(std::move(take)));
 }
 

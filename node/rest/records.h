@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "base/lifeline.h"
+#include "base/session/memory.h"
 #include "node/rest/formats/answers.h"
 #include "node/rest/formats/requests.h"
 #include "node/rest/formats/url.h"
@@ -24,14 +25,18 @@ struct Records {
   /// must live.
   const Lifeline& lifeline;
   Quorums quorums = {};
+  session::Memory* session = nullptr;  ///< must live as long as the bucket
 
   /// Returns why the request does not fit the bucket.
   [[nodiscard]] Result<void> check(const RecordRequest& request) const;
   /// Returns the quorum of the read with which a write begins. If the client's W needs fewer owners
   /// than the bucket's R, the read uses W, too. An R that the client states always applies.
   [[nodiscard]] wire::Quorum quorum_before_write() const;
+  [[nodiscard]] session::Scope scope_of(BytesView key, BytesView sort_key) const {
+    return session == nullptr ? session::Scope() : session::Scope::of_key(bucket.id, key, sort_key);
+  }
   // These two call `then` later. A write must have passed check().
-  void read(BytesView key, BytesView sort_key, Then then) const;
+  void read(BytesView key, BytesView sort_key, Then then, BytesView at_least = {}) const;
   void write(RecordRequest request, Then then) const;
 };
 

@@ -18,23 +18,26 @@ void use_views(wire::Key& key, const auto& use) {
 }
 
 void use_views(wire::Get& get, const auto& use) {
-  auto& [key, r, want_evidence, forwarded, sloppy, for_feed] = get;
+  auto& [key, r, want_evidence, forwarded, sloppy, for_feed, session, at_least] = get;
   use_views(key, use);
+  use(session);
+  use(at_least);
 }
 
 void use_views(wire::Put& put, const auto& use) {
   auto& [id, key, context, value, is_delete, w, durability, time_to_live_ms, want_evidence,
-         forwarded, sloppy, not_after_ms, repeats_after_ms, is_change, is_retry, r, expires_ms] =
-      put;
+         forwarded, sloppy, not_after_ms, repeats_after_ms, is_change, is_retry, r, expires_ms,
+         session] = put;
   use_views(key, use);
   use(context);
   use(value);
+  use(session);
 }
 
 void use_views(wire::Scan& scan, const auto& use) {
   auto& [bucket, partition, partition_key, from, to, cursor, limit_records, r, forwarded, sloppy,
-         backup, for_feed, descends, shape, for_removal] = scan;
-  for (BytesView* view : {&partition_key, &from, &to, &cursor, &backup}) use(*view);
+         backup, for_feed, descends, shape, for_removal, session] = scan;
+  for (BytesView* view : {&partition_key, &from, &to, &cursor, &backup, &session}) use(*view);
 }
 
 void use_views(wire::Apply& apply, const auto& use) {
@@ -50,19 +53,23 @@ void use_views(wire::SiblingViews& siblings, const auto& use) {
 }
 
 void use_views(wire::GetReply& reply, const auto& use) {
-  auto& [context, siblings, weak, evidence, stand_ins, digest] = reply;
+  auto& [context, siblings, weak, evidence, stand_ins, digest, receipt] = reply;
+  use(receipt);
   use(context);
   use_views(siblings, use);
 }
 
 void use_views(wire::PutReply& reply, const auto& use) {
-  auto& [context, siblings, weak, evidence, stand_ins, outcomes] = reply;
+  auto& [context, siblings, weak, evidence, stand_ins, outcomes, receipt, version] = reply;
+  use(receipt);
+  use(version);
   use(context);
   use(outcomes);
 }
 
 void use_views(wire::ScanReply& reply, const auto& use) {
-  auto& [entries, cursor, stand_ins, backup, count, is_shaped] = reply;
+  auto& [entries, cursor, stand_ins, backup, count, is_shaped, receipt] = reply;
+  use(receipt);
   for (auto& [partition_key, sort_key, context, siblings] : entries) {
     for (BytesView* view : {&partition_key, &sort_key, &context}) use(*view);
     use_views(siblings, use);

@@ -23,7 +23,7 @@ namespace coterie::service {
           .bucket = scan.bucket,
           .descends = scan.descends,
           .dead_at_ms = is_for_client ? now_ms : 0,
-          .wants_outlines = scan.shape != wire::RangeShape::records,
+          .wants_outlines = scan.shape != wire::RangeShape::records && scan.session.empty(),
           .takes_reach = is_for_client};
 }
 

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/session/floors.h"
 #include "base/wire/batch.h"
 #include "base/wire/exact_context.h"
 #include "base/wire/write_window.h"
@@ -30,10 +31,13 @@ class RangeRemoval : public std::enable_shared_from_this<RangeRemoval> {
         key_(range.partition_key),
         bounds_{Bytes(range.sort_key_from), Bytes(range.sort_key_to)},
         next_(range.sort_key_from),
+        demand_(range.session),
+        is_merging_(bucket.is_merging()),
         is_exact_(bucket.resolver == Resolver::lww),
         until_(until),
         then_(std::move(then)) {
     range_.partition_key = key_;
+    range_.session = demand_;
     range_.sort_key_from = bounds_.from;
     range_.sort_key_to = bounds_.to;
   }
@@ -48,7 +52,8 @@ class RangeRemoval : public std::enable_shared_from_this<RangeRemoval> {
                     .r = range_.r,
                     .sloppy = range_.sloppy,
                     .shape = wire::RangeShape::keys,
-                    .for_removal = true},
+                    .for_removal = true,
+                    .session = demand_},
                    [self = shared_from_this()](const Result<wire::ScanReply>& page) {
                      page ? self->on_page(*page) : self->stop(page.error());
                    });
@@ -61,6 +66,8 @@ class RangeRemoval : public std::enable_shared_from_this<RangeRemoval> {
     if (auto in_time = check_window(range_.not_after_ms, now_ms); !in_time) {
       return stop(in_time.error());
     }
+    if (auto noted = note(page.receipt); !noted) return stop(noted.error());
+    if (receipt_) delete_demand_ = demand_for_deletes();
     cursor_ = page.cursor;
     if (!page.entries.empty()) next_ = page.entries.back().sort_key;
     // The cursor may be further than the last entry, because the scan skips dead records.
@@ -83,7 +90,8 @@ class RangeRemoval : public std::enable_shared_from_this<RangeRemoval> {
                               .w = range_.w,
                               .durability = range_.durability,
                               .sloppy = range_.sloppy,
-                              .r = range_.r},
+                              .r = range_.r,
+                              .session = delete_demand_},
                              [self = shared_from_this(), sort_key = Bytes(entry.sort_key),
                               had_value = !entry.siblings.empty()](const auto& reply) {
                                self->on_removed(sort_key, had_value, reply);
@@ -92,6 +100,7 @@ class RangeRemoval : public std::enable_shared_from_this<RangeRemoval> {
 
   void on_removed(const Bytes& sort_key, bool had_value, const Result<wire::PutReply>& reply) {
     if (reply) {
+      if (auto noted = note(reply->receipt); !noted) error_ = noted.error();
       if (had_value) ++removed_;
     } else if (!is_exact_ || reply.error().code != ErrorCode::refused) {
       if (!error_ || executed(reply.error().code) == Executed::unknown) error_ = reply.error();
@@ -100,8 +109,32 @@ class RangeRemoval : public std::enable_shared_from_this<RangeRemoval> {
     if (--in_flight_ == 0) error_ ? stop(*error_) : go_on();
   }
 
+  /// In a session, adds the receipt of a step to that of the whole removal.
+  Result<void> note(BytesView step) {
+    if (demand_.empty()) return {};
+    const auto receipt = session::decode_receipt(step);
+    if (!receipt) return std::unexpected(receipt.error());
+    if (!receipt_) receipt_ = *receipt;
+    receipt_->add(*receipt);
+    return {};
+  }
+
+  /// The context of a delete names what it removes. But in a merging bucket, the coordinator can
+  /// only remove elements that it has, so it must first get those of the page.
+  [[nodiscard]] Bytes demand_for_deletes() const {
+    session::Demand demand{.epoch = 0};
+    if (is_merging_ && !receipt_->is_everywhere) demand.floors.push_back(receipt_->floor);
+    return encode(demand);
+  }
+
+  void answer(wire::RemoveRangeReply reply) {
+    const Bytes receipt = receipt_ ? encode(*receipt_) : Bytes();
+    reply.receipt = receipt;
+    then_(reply);
+  }
+
   void go_on() {
-    if (cursor_.empty()) return then_(wire::RemoveRangeReply{.removed = removed_});
+    if (cursor_.empty()) return answer({.removed = removed_});
     if (clock_.now() < until_ || next_ == bounds_.from) return read_page();
     report_progress();
   }
@@ -111,7 +144,7 @@ class RangeRemoval : public std::enable_shared_from_this<RangeRemoval> {
   }
 
   void report_progress() {
-    then_(wire::RemoveRangeReply{.removed = removed_, .has_more = true, .next_sort_key = next_});
+    answer({.removed = removed_, .has_more = true, .next_sort_key = next_});
   }
 
   LocalClient& requests_;
@@ -121,6 +154,10 @@ class RangeRemoval : public std::enable_shared_from_this<RangeRemoval> {
   wire::SortKeyRange bounds_;
   Bytes next_;  // all records before this sort key are deleted
   Bytes cursor_;
+  Bytes demand_;  // of the client's session
+  Bytes delete_demand_;
+  std::optional<session::Receipt> receipt_;
+  bool is_merging_;
   bool is_exact_;
   Instant until_;
   LocalClient::Then<wire::RemoveRangeReply> then_;

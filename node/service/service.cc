@@ -64,6 +64,21 @@ bool is_write(const Request& request) {
   return std::is_same_v<Request, wire::Put>;
 }
 
+/// Sessions read only from owners, because no horizon accounts for the hints of fallbacks.
+template <class Read>
+wire::Sloppy sloppy_of(const Read& read) {
+  return read.session.empty() ? read.sloppy : wire::Sloppy::no;
+}
+
+template <class Request>
+bool has_floors(const Request& request) {
+  if constexpr (std::is_same_v<Request, wire::Get>) {
+    if (!request.at_least.empty()) return true;
+  }
+  if constexpr (requires { request.session; }) return !request.session.empty();
+  return false;
+}
+
 }  // namespace
 
 Service::Service(const Parts& parts, const Options& options)
@@ -131,7 +146,7 @@ void Service::refuse(const Call& call, const Error& error) {
 void Service::execute(const Incoming& in, const wire::Get& get) {
   const ClampedClock::Hold hold(parts_.clock);
   if (auto goes = admission_.on_arrival(policy()); !goes) return refuse(in, goes.error());
-  const auto place = find(get.key, get.sloppy, {.asked = get.r, .is_for_feed = get.for_feed});
+  const auto place = find(get.key, sloppy_of(get), {.asked = get.r, .is_for_feed = get.for_feed});
   if (!place) return refuse(in, place.error());
   if (!is_ours(in, *place, get)) return;
   auto key = stored_key(place->token, get.key);
@@ -193,7 +208,7 @@ void Service::execute(const Incoming& in, const wire::Scan& scan) {
   // scan with a partition key is refused in a linearizable bucket.
   const Bucket* bucket = scan.partition_key.empty() ? view_->epoch->bucket(scan.bucket) : nullptr;
   auto place = find({.bucket = scan.bucket, .partition_key = scan.partition_key, .sort_key = {}},
-                    scan.sloppy,
+                    sloppy_of(scan),
                     {.asked = scan.backup.empty() ? scan.r : wire::Quorum{wire::Quorum::all},
                      .is_for_feed = scan.for_feed},
                     bucket != nullptr ? bucket->kind : BucketKind::eventual);
@@ -486,6 +501,12 @@ bool Service::is_ours(const Incoming& in, const Place& place, const Request& req
 template <class Request>
 void Service::forward(const Incoming& in, Place place, Request request) {
   const PartitionId partition = place.asked.partition;
+  if (has_floors(request) &&
+      parts_.placements.has_owner_without(wire::sessions_feature, partition)) {
+    return refuse(in, {.code = ErrorCode::unsupported_version,
+                       .message = "an owner of the key runs an older release, which knows neither "
+                                  "sessions nor gets with a context; upgrade all nodes"});
+  }
   if (place.asked.is_local && !parts_.placements.has_reader_in_own_site(partition)) {
     bool is_retry = false;
     if constexpr (std::is_same_v<Request, wire::Put>)
@@ -775,7 +796,8 @@ void Service::measure(const Client& client, Ending ending) {
 }
 
 coordinator::Now Service::now() const {
-  return {parts_.clock.now(), wall_now(), parts_.clock.trusted_until(), parts_.clock.is_verified()};
+  return {parts_.clock.now(), wall_now(), parts_.clock.trusted_until(), parts_.clock.is_verified(),
+          parts_.clock.is_agreed()};
 }
 
 }  // namespace coterie::service

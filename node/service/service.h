@@ -140,6 +140,7 @@ class Service {
   }
   /// Returns the time from which this node makes timestamps.
   [[nodiscard]] WallTime wall_now() const { return parts_.clock.wall_now(); }
+  [[nodiscard]] coordinator::Now now() const;
 
   void serve(const Call& call, const wire::Get& get);
   void serve(const Call& call, const wire::Put& put);
@@ -336,7 +337,6 @@ class Service {
   }
   static Ending ending_of(const auto& /*answer*/) { return {}; }
   void measure(const Client& client, Ending ending);
-  [[nodiscard]] coordinator::Now now() const;
 
   Parts parts_;
   Options options_;

@@ -315,7 +315,8 @@ coordinator::Now CoordinatorPort::now() const {
   return {.time = parts_.clock.now(),
           .wall = parts_.clock.wall_now(),
           .trusted_until = parts_.clock.trusted_until(),
-          .is_clock_verified = parts_.clock.is_verified()};
+          .is_clock_verified = parts_.clock.is_verified(),
+          .is_clock_agreed = parts_.clock.is_agreed()};
 }
 
 }  // namespace coterie

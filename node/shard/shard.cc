@@ -583,7 +583,8 @@ coordinator::Now Shard::now() const {
   return {.time = env_.clock.now(),
           .wall = clock_.wall_now(),
           .trusted_until = clock_.trusted_until(),
-          .is_clock_verified = clock_.is_verified()};
+          .is_clock_verified = clock_.is_verified(),
+          .is_clock_agreed = clock_.is_agreed()};
 }
 
 bool Shard::is_idle() const {

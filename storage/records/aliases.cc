@@ -53,6 +53,7 @@ ClientContext context_after_retry(const Record& record, const ClientContext& bef
   const bool is_first = first != record.siblings.end() && first->dot == dot;
   const bool fits = out.seen.size() < limits::context_actors;
   if (resolver == Resolver::siblings && is_first && fits) out.seen.add(dot);
+  name_write(out.seen, dot);
   return out;
 }
 

@@ -1,5 +1,7 @@
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 
 #include "base/check.h"
 #include "base/codec.h"
@@ -19,6 +21,14 @@ constexpr std::size_t entry_most = 8 + 9;
 constexpr std::uint64_t key_seed = 0x636f746572696533;
 constexpr std::uint64_t context_checksum_seed = 0x636f746572696534;
 
+/// The entry for a named write has these bits of the actor flipped, and this added to its sequence.
+constexpr std::uint64_t named_actor_bits = 0x636f746572696535;
+constexpr std::uint64_t named_sequence_base = std::uint64_t{1} << 61;
+
+bool names_a_write(const VersionVector::Entry& entry) {
+  return entry.second >> 60 == named_sequence_base >> 60 && entry.second != named_sequence_base;
+}
+
 Error no_context() {
   return {.code = ErrorCode::invalid_argument,
           .message =
@@ -30,6 +40,30 @@ Error no_context() {
 
 std::uint64_t context_checksum(BytesView body) {
   return hash64(body, context_checksum_seed);
+}
+
+void name_write(VersionVector& seen, const Dot& dot) {
+  if (seen.covers(dot) || seen.size() >= limits::context_actors) return;
+  seen.add({.actor = ActorId{dot.actor.value ^ named_actor_bits},
+            .sequence = named_sequence_base + dot.sequence});
+}
+
+VersionVector with_named_writes(const VersionVector& seen) {
+  VersionVector out = seen;
+  forget_named_writes(out);
+  for (const VersionVector::Entry& entry : seen.entries()) {
+    if (!names_a_write(entry)) continue;
+    out.add({.actor = ActorId{entry.first.value ^ named_actor_bits},
+             .sequence = entry.second - named_sequence_base});
+  }
+  return out;
+}
+
+void forget_named_writes(VersionVector& seen) {
+  if (std::ranges::none_of(seen.entries(), names_a_write)) return;
+  VersionVector::Entries kept(seen.entries().begin(), seen.entries().end());
+  kept.erase_if(names_a_write);
+  seen = VersionVector::from_sorted(std::move(kept)).value();
 }
 
 Bytes encode_context(BytesView key, const ClientContext& context) {

@@ -98,6 +98,14 @@ struct ClientContext {
                                           const Dot& dot, Timestamp timestamp,
                                           Resolver resolver = Resolver::siblings);
 
+/// Makes the context of a write's reply name that write, unless it covers its dot. A get can then
+/// demand the write (wire::Get::at_least). The entry has its own actor, so it replaces no sibling.
+void name_write(VersionVector& seen, const Dot& dot);
+/// Returns the vector with the dots of the named writes in place of their entries.
+[[nodiscard]] VersionVector with_named_writes(const VersionVector& seen);
+/// Removes the entries of name_write(), which must not get into a record.
+void forget_named_writes(VersionVector& seen);
+
 [[nodiscard]] Bytes encode_context(BytesView key, const ClientContext& context);
 /// Decodes the context that a client sent for `key`. Empty input yields an empty context, as used
 /// by a put with no preceding read. Errors: wrong_context (the context belongs to another key),

@@ -181,6 +181,25 @@ foreach bug, cases : {
   plants += [['unit explore indexes', bug, explore_indexes, ['--abort-after=1', '--test-case=' + cases]]]
 endforeach
 
+# The floors and horizons of sessions.
+explore_sessions = executable('explore_sessions', 'sessions/world.cc', 'sessions_test.cc',
+  implicit_include_directories: false, override_options: unit_options,
+  dependencies: [unit_main, coordinator, replica])
+test('unit explore sessions', explore_sessions, timeout: 900)
+foreach bug, cases : {
+  'session ignores floor': 'writes that reach*',
+  'minority counts as spread': 'writes that reach*',
+  'forgotten floor is dropped': 'a session that forgets*',
+  'horizon of one owner': 'a session that forgets*',
+  'everywhere during a round': 'a session that forgets*',
+  'floor trusts one clock': 'a node whose clock*',
+  'range ignores keys': 'ranges and gets*',
+  'floor of any site': 'a session that changes sites*',
+  'late receipt wins': 'a late answer*',
+}
+  plants += [['unit explore sessions', bug, explore_sessions, ['--abort-after=1', '--test-case=' + cases]]]
+endforeach
+
 # The counters, sets and maps of merging buckets.
 explore_merging_lib = static_library('coterie_explore_merging',
   'merging/shown.cc', 'merging/truth.cc', 'merging/world.cc',

@@ -43,6 +43,7 @@ fuzz_targets = [
   ['register', [registers, redis_formats]],
   ['rest', [rest_formats]],
   ['s3', [s3]],
+  ['session', [base]],
   ['stored_value', [storage]],
   ['table_file', [storage]],
   ['tls', [tls_files]],

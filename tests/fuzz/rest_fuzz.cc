@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/index_limits.h"
+#include "base/text/base64.h"
 #include "base/text/text.h"
 #include "base/wire/merging.h"
 #include "node/rest/formats/answers.h"
@@ -77,7 +78,7 @@ void write_and_read(BytesView input) {
   JsonWriter(text).open('{').key("value").bytes(input).close('}');
   const auto json = parse_json(text);
   check(json && Fields(*json, "").bytes("value") == input, "any bytes survive JSON");
-  check(from_any_base64(cursor_text(input)) == input, "any cursor survives a URL");
+  check(from_any_base64(to_url_base64(input)) == input, "any cursor survives a URL");
   if (const auto place = decode_range_place(input)) {
     check(decode_range_place(encode(*place)) == *place, "the place of a range survives its cursor");
   }

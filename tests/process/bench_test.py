@@ -322,6 +322,10 @@ class SideBySide(unittest.TestCase):
                          ["a new key at the native port", "native get, 1 in progress",
                           "native get, 16 in progress"])
 
+    def test_sessions_are_measured_beside_plain_reads(self):
+        self.assertIn("R = 1 in sessions", self.rows("sessions", "--duration", "0.3", "--records",
+                                                     "1000", "--keys", "zipfian"))
+
     def test_merging_measures_additions_and_sets(self):
         rows = self.rows("merging", "--duration", "0.3", "--records", "1000", "--members", "10")
         self.assertGreater(float(rows["addition"][0]), 0)

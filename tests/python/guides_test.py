@@ -57,6 +57,9 @@ class Guides(unittest.TestCase):
     def test_the_examples_print_what_their_comments_say(self):
         self.run_examples((SOURCE / "docs/guides/python.md").read_text())
 
+    def test_the_session_reads_what_its_guide_shows(self):
+        self.run_examples((SOURCE / "docs/guides/sessions.md").read_text())
+
     def test_the_shop_finds_what_its_guide_shows(self):
         page = (SOURCE / "docs/guides/indexes.md").read_text()
         self.run_examples(page)

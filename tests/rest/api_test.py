@@ -721,6 +721,46 @@ class Api(WithCluster):
         self.gives(200, self.http.send("GET", "/readyz", headers={"Host": "balancer.test"}))
 
 
+class Sessions(WithCluster):
+    def in_session(self, method, path, body=None, **query):
+        answer = self.http.send(method, path, body, {"Coterie-Session": self.token}, **query)
+        self.token = answer.headers["Coterie-Session"]
+        return answer
+
+    def test_each_request_for_records_gives_the_next_token(self):
+        self.cluster.create("sets", "--resolver", "merge")
+        self.cluster.admin("index", "create", "newest", "by_tag", "--field", "tag")
+        self.token, key, keys = "none", key_path("newest", "k"), "/v1/buckets/newest/keys"
+        self.gives("not_found", self.in_session("GET", key, r=1))
+        self.gives(204, self.in_session("PUT", key, '{"tag": "x"}'))
+        self.assertIn(".", self.token)
+        self.gives(200, self.in_session("GET", key, r=1))
+        self.assertEqual(len(self.in_session("GET", keys, key="k", r=1).json["records"]), 1)
+        index = "/v1/buckets/newest/indexes/by_tag"
+        self.cluster.wait_for(index)
+        self.assertEqual(len(self.in_session("GET", index, r=1).json["records"]), 1)
+        self.assertEqual(len(self.in_session("POST", index, {"equal": ["x"]}).json["records"]), 1)
+        self.gives(200, self.in_session("POST", "/v1/buckets/newest/batch",
+                                        {"requests": [{"op": "put", "key": "k", "value": "v"}]}))
+        self.assertEqual(self.in_session("DELETE", keys, key="k").json["deleted"], 1)
+        self.gives(204, self.in_session("DELETE", key))
+        changed = self.in_session("POST", key_path("sets", "k"), {"operations": [{"op": "read"}]})
+        self.gives("not_found", self.http.send("GET", key_path("sets", "k"), r=1,
+                                               headers={"Coterie-At-Least": changed.json["version"]}))
+        before = self.token
+        self.gives(204, self.in_session("PUT", key_path("ordered", "k"), "v"))
+        self.assertEqual(self.token, before)
+
+    def test_a_context_must_belong_to_its_key_and_a_token_must_be_whole(self):
+        context = self.http.put("default", "one", "v").context
+        for outcome, key, headers in ((200, "one", {"Coterie-At-Least": context}),
+                                      ("wrong_context", "other", {"Coterie-At-Least": context}),
+                                      ("invalid_argument", "one", {"Coterie-At-Least": "?"}),
+                                      ("invalid_argument", "one", {"Coterie-Session": "AQEA"}),
+                                      ("too_large", "one", {"Coterie-Session": "A" * 25000})):
+            self.gives(outcome, self.http.send("GET", key_path("default", key), None, headers, r=1))
+
+
 class Coverage(unittest.TestCase):
     @unittest.skipIf(set(sys.argv[1:]) - {"-v"}, "only some tests have run")
     def test_the_tests_above_use_everything_in_the_file(self):

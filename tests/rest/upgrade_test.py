@@ -3,7 +3,7 @@
 import os
 import unittest
 
-from http_cluster import HttpCluster
+from http_cluster import HttpCluster, key_path
 from cluster import wait_until
 from releases import LAST_OF_0_2, node_of
 from safe_cluster import SafeCluster
@@ -42,6 +42,17 @@ class Upgrade(unittest.TestCase):
                 return seen.issuperset(KEYS)
 
             wait_until(has_all_events, f"the events of {bucket}")
+
+    def test_a_session_is_served_by_a_new_owner_or_refused_before_it_writes(self):
+        cluster = self.enterContext(HalfUpgraded(peers=4))
+        cluster.start()
+        http, outcomes = self.enterContext(cluster.client()), set()
+        for key in KEYS:
+            written = http.put("default", key, "v", headers={"Coterie-Session": "none"})
+            outcomes.add(written.outcome)
+            read = http.send("GET", key_path("default", key), r="all")
+            self.assertEqual(read.status, 200 if written.status == 204 else 404)
+        self.assertEqual(outcomes, {204, "unsupported_version"})
 
 
 if __name__ == "__main__":

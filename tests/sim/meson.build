@@ -56,7 +56,7 @@ sim_mix = executable('sim_mix',
   'mix/episodes.cc', 'mix/recipe.cc', 'mix/records.cc', 'mix/run.cc', 'mix/scene.cc',
   'ports/key_journal.cc', 'ports/large_changes.cc', 'ports/overwrites.cc', 'ports/transactions.cc',
   'programs/mix_main.cc', 'programs/timed_runs.cc', 'ranges/activity.cc', 'ranges/series.cc',
-  'sites/at_risk.cc', 'sites/episodes.cc',
+  'sessions/activity.cc', 'sites/at_risk.cc', 'sites/episodes.cc',
   cpp_args: test_args, implicit_include_directories: false, override_options: one_unit + unhurried,
   link_with: sim_cluster_lib, dependencies: [admin, backup, client, node, redis_commands, s3_store, sim_env, plant])
 # The name of the test, its focus, and its numbers of seeds: usually, and at the small scale.
@@ -72,6 +72,7 @@ foreach run : [
   ['merging', 'merging', '16', '2'],
   ['ranges', 'ranges', '8', '2'],
   ['indexes', 'indexes', '8', '1'],
+  ['sessions', 'sessions', '8', '1'],
   ['autopilot', 'autopilot', '11', '1'],
   ['disks', 'disks', '20', '2'],
 ]
@@ -89,6 +90,10 @@ foreach row : [
   ['ranges', 'dead records ignored', '1', '30'],
   ['indexes', 'index one owner', '1', '30'],
   ['indexes', 'index weak get', '1', '30'],
+  ['sessions', 'session ignores floor', '1', '30'],
+  ['sessions', 'write ignores floor', '1', '30'],
+  ['sessions', 'forgotten floor is dropped', '1', '30'],
+  ['sessions', 'query ignores floors', '1', '30'],
   ['feed', 'unseen gap', '5', '30'],
   ['sites', 'sources of any site', '56', '100'],
   ['autopilot', 'removed counts as fenced', '13', '30'],

@@ -1,7 +1,7 @@
 """What the rules allow. Every exception says why."""
 
 # "storage/*" stands for that folder and all folders in it.
-BASE = ("base", "base/text", "base/wire")
+BASE = ("base", "base/session", "base/text", "base/wire")
 SEAMS = (*BASE, "base/env")  # the interfaces to the machine, without their implementations
 MACHINE = (*BASE, "base/env/*")
 RING = (*BASE, "ring/*")
@@ -25,7 +25,8 @@ BENCH = (*SDK, "client/cli", "bench")
 # Each folder, and the folders whose headers it may include besides its own.
 ARROWS = {
     "base": (),
-    "base/wire": ("base",),
+    "base/wire": ("base", "base/session"),
+    "base/session": ("base", "base/text"),
     "base/text": ("base",),
     "base/packing": ("base", "base/text"),
     "base/env": BASE,
@@ -86,8 +87,11 @@ ARROWS = {
     "node/coordinator/linearizable": (*RING, "storage/records", "node/coordinator/common",
                                       "node/registers", "node/replica"),
     "node/coordinator/reads": (*RING, "storage/records", "node/coordinator/common",
+                               "node/coordinator/sessions",
                                "node/registers"),
-    "node/coordinator/writes": (*RING, "storage/records", "node/coordinator/common"),
+    "node/coordinator/sessions": (*RING, "storage/records", "node/coordinator/common"),
+    "node/coordinator/writes": (*RING, "storage/records", "node/coordinator/common",
+                                "node/coordinator/sessions"),
     "node/eviction": (*SHARD, "storage/counts", "node/redis/formats", "node/registers",
                       "node/service", "node/shard"),
     "node/feed": NODE,

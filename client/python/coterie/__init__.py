@@ -18,6 +18,7 @@ from .feed import ChangePage, Complete, Event, Gap, KeyDeleted, RecordChanged
 from .lock import AsyncLock
 from .records import DELETE, Changed, Deletion, Record, Resolver, Value, Written, keep_newest
 from .requests import Operation, Request
+from .sessions import Session
 from .transactions import Applied, Found, Step
 
 __version__ = "0.4.0"
@@ -27,6 +28,6 @@ __all__ = [
     "Changed", "Client", "Complete", "ConditionFailed", "CoterieWarning", "DELETE", "Deletion",
     "Error", "Event", "Found", "Gap", "InvalidArgument", "KeyDeleted", "Lock", "LockLost",
     "Operation", "PartlyDeleted", "RateLimited", "Record", "RecordChanged", "Request", "Resolver",
-    "Step", "TooManySiblings", "Unavailable", "UnknownOutcome", "Value", "Written", "WrongType",
-    "keep_newest",
+    "Session", "Step", "TooManySiblings", "Unavailable", "UnknownOutcome", "Value", "Written",
+    "WrongType", "keep_newest",
 ]

@@ -66,6 +66,8 @@ class Call:
     is_anonymous: bool = False
     #: If true, the call asks an index. All nodes refuse it while that index is being built.
     is_query: bool = False
+    #: Returns the token of the call's session. A call that has waited for its turn gets a newer one.
+    token: Callable[[], str] | None = None
 
 
 @dataclass(frozen=True)
@@ -75,6 +77,7 @@ class Answer:
     headers: Mapping[str, str]
     body: bytes
     stream: Body | None
+    sent_token: str = ""
 
     def json(self) -> Any:
         return json.loads(self.body)
@@ -315,7 +318,8 @@ class Session:
             if call.is_repeatable or isinstance(cause, _NOT_SENT):
                 raise unavailable(what) from cause
             raise _in_doubt(what) from cause
-        answer = Answer(url, got.status, got.headers, got.body, got.stream)
+        answer = Answer(url, got.status, got.headers, got.body, got.stream,
+                        request.headers.get("Coterie-Session", ""))
         error = _error_in(answer, call)
         if error is not None and _is_fault_of_node(error, call):
             self.avoid(url)
@@ -333,6 +337,8 @@ class Session:
         if call.is_short:
             total = min(total, connect + silence)
         headers = {**self._headers, **call.headers}
+        if call.token is not None:
+            headers["Coterie-Session"] = call.token()
         if call.is_anonymous:
             headers.pop("Authorization", None)
         return Outgoing(url, call.method, call.path + (query and "?" + query), headers, call.body,

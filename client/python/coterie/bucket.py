@@ -9,6 +9,7 @@ import socket
 from collections.abc import AsyncGenerator, Callable, Iterable, Iterator, Mapping
 from typing import Any, Literal, TypeVar
 
+from . import sessions
 from ._batch import Batch, BatchResult as BatchResult
 from ._encoding import (Data, Seconds, checked_context, from_json, stated, to_body, to_bytes,
                         to_int64, to_ms, to_seconds, to_segment, to_url)
@@ -38,21 +39,23 @@ class AsyncBucket:
     """A bucket, with the options of its calls. AsyncClient.bucket() makes it."""
 
     def __init__(self, session: Session, name: str, timeout: float, read_options: dict[str, Any],
-                 write_options: dict[str, Any]) -> None:
+                 write_options: dict[str, Any], state: sessions.Session | None = None) -> None:
         self.name = name
-        self._session = session
+        self._connections = session  # for locks and feeds, which no session concerns
+        self._session = session if state is None else sessions.InSession(session, state)
         self._path = "/v1/buckets/" + to_segment(name)
         self._timeout = timeout
         self._read_options = read_options
         self._write_options = read_options | write_options
 
     async def get(self, key: Data, *, sort_key: Data = b"",
-                  resolver: Resolver | None = None) -> Record:
+                  resolver: Resolver | None = None, at_least: str | None = None) -> Record:
         """Reads a key. An absent key is no error.
 
-        If the key has siblings, `resolver` merges them, and the client writes the result back."""
+        If the key has siblings, `resolver` merges them, and the client writes the result back.
+        With `at_least`, the result is not older than the read or write that gave this context."""
         deadline = Deadline(self._timeout)
-        record, ends = await self._read(key, sort_key, deadline)
+        record, ends = await self._read(key, sort_key, deadline, at_least)
         if resolver is None or len(record.values) < 2:
             return record
         called = now()
@@ -190,7 +193,7 @@ class AsyncBucket:
         Other clients see the text `holder`. The renewing task or thread calls `on_losing` if the
         lock was taken away, or if only a third of `ttl` is left; the holder must then stop."""
         holder = f"{socket.gethostname()}:{os.getpid()}" if holder is None else holder
-        return AsyncLock(self._session, self._path, self._timeout, name=to_bytes(name),
+        return AsyncLock(self._connections, self._path, self._timeout, name=to_bytes(name),
                          holder=to_bytes(holder), ttl_ms=to_ms(ttl), on_losing=on_losing,
                          wait=None if wait is None else to_seconds(wait))
 
@@ -310,7 +313,7 @@ class AsyncBucket:
         Without `follow`, it ends when it has caught up. `parts` readers can share a bucket."""
         if cursor is not None and reader is not None:
             raise invalid("pass either a cursor or the name of a reader")
-        return Feed(self._session, self._path, self._timeout, cursor, reader, from_now, follow,
+        return Feed(self._connections, self._path, self._timeout, cursor, reader, from_now, follow,
                     {"part": part, "parts": parts}).pages()
 
     def _key_path(self, key: Data) -> str:
@@ -318,12 +321,18 @@ class AsyncBucket:
             raise invalid("a key must not be empty")
         return f"{self._path}/keys/{to_url(key)}"
 
-    async def _read(self, key: Data, sort_key: Data,
-                    deadline: Deadline) -> tuple[Record, float | None]:
+    async def _read(self, key: Data, sort_key: Data, deadline: Deadline,
+                    at_least: str | None = None) -> tuple[Record, float | None]:
         """Also returns when the last value expires on the clock now(), or None for never."""
         query = _key_query(sort_key, self._read_options | {"format": "json"})
-        call = Call("GET", self._key_path(key), query, is_repeatable=True, may_be_absent=True)
-        answer = await self._session.send(call, deadline)
+        headers = {} if at_least is None else {"Coterie-At-Least": checked_context(at_least)}
+        call = Call("GET", self._key_path(key), query, headers, is_repeatable=True,
+                    may_be_absent=True)
+        # Only a node that knows sessions heeds the header, and such a node answers with a token.
+        is_checked = at_least is None or self._session is not self._connections
+        sender = self._session if is_checked else sessions.InSession(self._session,
+                                                                     sessions.Session())
+        answer = await sender.send(call, deadline)
         if answer.status == 404:
             return Record(to_bytes(key), to_bytes(sort_key), (), answer.headers["Coterie-Context"],
                           0, *quorum_in(answer.headers)), None

@@ -11,6 +11,7 @@ from typing import Literal
 
 import httpx
 
+from . import sessions
 from ._encoding import Seconds, stated, to_seconds
 from ._io import AsyncIo, Io
 from ._nodes import Nodes
@@ -79,12 +80,15 @@ class AsyncClient(ClientBase):
 
     def bucket(self, name: str = "default", *, r: Quorum | None = None, w: Quorum | None = None,
                sloppy: bool | None = None, durability: Literal["commit", "interval"] | None = None,
-               timeout: Seconds | None = None) -> AsyncBucket:
+               timeout: Seconds | None = None,
+               session: sessions.Session | None = None) -> AsyncBucket:
         """Returns a bucket whose calls have these options. None stands for the setting of the
         bucket or of the client. This sends no request."""
+        if session is not None and not isinstance(session, sessions.Session):
+            raise TypeError("`session` must be a Session; to continue one, pass Session(token)")
         return AsyncBucket(self._session, name,
                            self._timeout if timeout is None else _checked_timeout(timeout),
-                           stated(r=r, sloppy=sloppy), stated(w=w, durability=durability))
+                           stated(r=r, sloppy=sloppy), stated(w=w, durability=durability), session)
 
     async def bucket_names(self) -> list[str]:
         """Returns the buckets in which the user may read something."""

@@ -147,6 +147,8 @@ class Changed:
     values: tuple[Value | None, ...]
     weak: bool = False
     stand_ins: int = 0
+    #: Stands for this change in get(at_least=...).
+    version: str = field(default="none", repr=False, compare=False)
 
 
 def _scalar_from(document: Any) -> bytes | int:
@@ -179,7 +181,7 @@ def changed_from(document: Any) -> Changed:
     results = document["results"]
     return Changed(tuple(int(result["outcome"]) for result in results),
                    tuple(value_from(one["value"]) if "value" in one else None for one in results),
-                   *_quorum_from(document))
+                   *_quorum_from(document), document.get("version", "none"))
 
 
 def _quorum_from(document: Any) -> tuple[bool, int]:

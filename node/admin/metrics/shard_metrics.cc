@@ -98,6 +98,12 @@ void write_handoff(Page& page, const NodeStatus& status) {
   counters(page, status, "hedges_total",
            "Reads sent to a further owner because the first one was slow.",
            [](const S& s) { return s.coordinator.hedges; });
+  counters(page, status, "session_widenings_total",
+           "Times that a read asked beyond its R, to meet its session or its context.",
+           [](const S& s) { return s.coordinator.widened; });
+  counters(page, status, "session_spreads_total",
+           "Recent records that the get of a session sent to another owner.",
+           [](const S& s) { return s.coordinator.spread; });
   counters(page, status, "evicted_keys_total",
            "Keys that this node has deleted because their bucket was at its size limit.",
            [](const S& s) { return s.evicted; });

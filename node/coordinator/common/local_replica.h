@@ -9,7 +9,9 @@
 #include "base/error.h"
 #include "base/hlc.h"
 #include "base/ids.h"
+#include "base/instant.h"
 #include "base/policy.h"
+#include "base/session/floors.h"
 #include "base/wire/messages_registers.h"
 #include "node/coordinator/common/placement.h"
 #include "storage/records/record.h"
@@ -66,7 +68,7 @@ struct LocalScan {
   bool lacks_dead = false;
 };
 
-/// What the read before a write to a merging bucket has found on other nodes.
+/// What the read before a write has found on other nodes.
 struct SeenRecord {
   BytesView record;       ///< empty if they have nothing that this node lacks
   Generation generation;  ///< the lowest under which a part of the record was read
@@ -92,6 +94,16 @@ struct LocalPut {
   WallTime trusted_until = WallTime::max();   ///< as in Now
 };
 
+/// What this node knows about a key for a session (docs/internals/sessions.md).
+struct SessionStanding {
+  std::uint64_t epoch = 0;
+  session::Holders own_site = session::Holders::majority_in({});
+  std::uint64_t horizon_ms = 0;         ///< of this node's copy
+  std::uint64_t lowest_horizon_ms = 0;  ///< as in session::Receipt
+  bool is_everywhere = false;           ///< all owners have what this copy has of the partition key
+  WallTime purged_at = WallTime::max();  ///< the time of the copy's last purge, if that is known
+};
+
 /// The coordinator's interface to the copies on this node. Its implementations are in
 /// node/shard/copies. They use the functions of node/replica and the Store. All calls are
 /// synchronous, run on the shard's loop, and never call the coordinator.
@@ -115,6 +127,11 @@ class LocalReplica {
   /// Scans this node's copy just as a peer would for the same message. A truncated page has at
   /// least one record or a `reach`.
   [[nodiscard]] virtual Result<LocalScan> scan(const wire::ReplicaScan& message, Tag tag) = 0;
+  /// `key` may be empty. If `session_at` is set, a session asks, so the horizons must move.
+  [[nodiscard]] virtual SessionStanding standing(PartitionId /*partition*/, BytesView /*key*/,
+                                                 std::optional<Instant> /*session_at*/) {
+    return {};
+  }
   /// This node's own vote in the Paxos prepare phase of a change to a register. promise() casts
   /// this vote, and accept() casts the vote of the second phase
   /// (node/replica/register_votes.h).

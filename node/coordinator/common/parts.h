@@ -18,6 +18,7 @@
 #include "node/coordinator/common/peer_load.h"
 #include "node/coordinator/common/placement.h"
 #include "node/coordinator/common/slab.h"
+#include "node/coordinator/common/spread_versions.h"
 #include "node/coordinator/common/timer_wheel.h"
 #include "node/coordinator/common/waits.h"
 #include "node/registers/functions.h"
@@ -58,6 +59,8 @@ struct Counters {
   std::uint64_t mismatches = 0;  ///< reads for which the owners' answers differed
   std::uint64_t repairs = 0;     ///< records that read repair sent to outdated owners
   std::uint64_t hedges = 0;
+  std::uint64_t widened = 0;  ///< how often a read needed more than R owners to meet its floors
+  std::uint64_t spread = 0;   ///< recent records that the gets of sessions sent to another owner
   std::uint64_t bad_answers = 0;  ///< records from other nodes that could not be decoded
   std::uint64_t applies = 0;      ///< requests on registers
   /// The number of Paxos rounds on registers that failed because another coordinator had a higher
@@ -99,6 +102,7 @@ struct Parts {
   /// While a request is being answered, this says how long it waited for the disk and for other
   /// nodes. Set by the `Answering` class.
   const Waits* answered_waits = nullptr;
+  SpreadVersions spread = {};
 
   [[nodiscard]] bool is_full() const { return held_bytes >= options.held_bytes; }
   /// Sets a timer that makes the operation identified by `tag` check its deadline. If the deadline

@@ -18,6 +18,7 @@ struct Now {
   WallTime wall;
   WallTime trusted_until = WallTime::max();  ///< see ClampedClock::trusted_until()
   bool is_clock_verified = true;             ///< see ClampedClock::is_verified()
+  bool is_clock_agreed = true;
 };
 
 /// An estimate of how likely an owner is to answer, based on gossip and connection state. The

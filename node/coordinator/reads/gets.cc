@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "base/planted.h"
+#include "base/session/limits.h"
 #include "base/spare_buffers.h"
 #include "node/coordinator/common/asked_quorum.h"
 #include "node/coordinator/common/move_on.h"
@@ -43,6 +45,7 @@ void Gets::Operation::reset() {
   is_hedged = false;
   is_stale = false;
   has_full = false;
+  spreads_until.reset();
   last_error.clear();
 }
 
@@ -82,6 +85,12 @@ void Gets::start(const Start& start, const Now& now) {
   if (start.deadline <= now.time) {
     return refuse(request_error(ErrorCode::expired, "the deadline passed before the read began"));
   }
+  std::optional<Floors> floors;
+  if (!start.get.session.empty() || !start.get.at_least.empty()) {
+    auto decoded = Floors::decode(start.get.session, start.key, start.get.at_least);
+    if (!decoded) return refuse(decoded.error());
+    floors = *std::move(decoded);
+  }
   const std::optional<std::uint64_t> id =
       parts_.is_full() ? std::nullopt : operations_.take(parts_.options.operations);
   if (!id) {
@@ -109,6 +118,10 @@ void Gets::start(const Start& start, const Now& now) {
   operation.wants_evidence = start.get.want_evidence;
   operation.follower = start.follower;
   operation.follower_id = start.follower_id;
+  operation.floors = std::move(floors);
+  operation.has_hints = start.bucket.sloppy;
+  operation.has_site_quorums = start.bucket.has_site_quorums();
+  if (operation.floors) read_standing(operation, now);
   parts_.hedges.earn();
   advance(*id, operation, now);
   // If the read has already finished, as most do with R = 1, it needs no timers.
@@ -124,7 +137,9 @@ void Gets::advance(std::uint64_t id, Operation& operation, const Now& now) {
     if (operation.quorum.is_reached(operation.settled())) {
       // The reader of a feed counts on this node's copy, because the node has noted a change.
       if (operation.is_for_feed && operation.reads.in(Read::durable) != 0) return;
-      return begin_repair(id, operation, now);
+      if (!operation.floors) return begin_repair(id, operation, now);
+      if (advance_to_floors(id, operation, now)) continue;
+      return;
     }
     if (operation.quorum.is_reached(operation.hoped_for())) return;
     if (!ask_next(id, operation, now)) {
@@ -132,6 +147,92 @@ void Gets::advance(std::uint64_t id, Operation& operation, const Now& now) {
                   operation.too_few(operation.hoped_for(), operation, operation.last_error));
     }
   }
+}
+
+void Gets::read_standing(Operation& operation, const Now& now) {
+  const auto session_at = operation.floors->is_session() ? std::optional(now.time) : std::nullopt;
+  operation.floors->set_standing(
+      parts_.local.standing(operation.partition, operation.key, session_at));
+}
+
+/// Continues a read that has its R answers. Returns true if it has asked a further owner.
+bool Gets::advance_to_floors(std::uint64_t id, Operation& operation, const Now& now) {
+  const Floors& floors = *operation.floors;
+  const Record record = operation.result.decoded();
+  const transition::Places settled = operation.settled();
+  const Floors::Found found{.record = &record,
+                            .has_own_copy = (settled & only(operation.owners.self)) != 0};
+  const Breadth breadth = floors.breadth(found);
+  const Needed needed = needed_for(breadth, operation.owners.groups);
+  std::optional quorum = transition::PlaceQuorum::of_read(
+      operation.owners.groups, needed.of_readers(operation.owners.groups.stage), needed.sites);
+  const bool is_session_met = breadth == Breadth::none || quorum->is_reached(settled);
+  if (is_session_met) {
+    const bool is_covered = floors.covers_context(record);
+    if (!is_covered) quorum = quorum_for_context(operation, record);
+    if (is_covered || (quorum && quorum->is_reached(settled))) {
+      begin_repair(id, operation, now);
+      return false;
+    }
+  }
+  const transition::Places hoped_for = operation.hoped_for();
+  if (quorum && quorum->is_reached(hoped_for)) return false;
+  // If too few owners are left, one of them may still have a record that is new enough.
+  const bool may_be_covered = is_session_met || floors.may_be_covered(found);
+  if ((quorum && ask_among(id, operation, quorum->worth_asking(hoped_for), now)) ||
+      (may_be_covered && ask_among(id, operation, operation.owners.all(), now))) {
+    ++parts_.counters.widened;
+    return true;
+  }
+  if (may_be_covered && (hoped_for & operation.owners.all() & ~settled) != 0) return false;
+  const auto has_answered = [hoped_for](std::size_t at) { return (hoped_for & only(at)) != 0; };
+  fail(id, operation, ErrorCode::unavailable,
+       (is_session_met ? "no owner that answers has the version of the request's context"
+                       : Floors::why(breadth)) +
+           "; " + count_in_words(operation.owners, has_answered) + " answered" +
+           (operation.last_error.empty() ? "" : ": " + operation.last_error));
+  return false;
+}
+
+/// Returns the owners whose answers are final, although they do not cover the request's context.
+/// Returns nullopt if there are none, because the version may lie in the hint of a fallback.
+std::optional<transition::PlaceQuorum> Gets::quorum_for_context(const Operation& operation,
+                                                                const Record& record) {
+  const transition::Groups& groups = operation.owners.groups;
+  const std::uint32_t all = operation.owners.readers();
+  // The context may come from a weak request, whose version only a minority has.
+  const bool may_be_purged = operation.floors->may_be_purged(record, operation.purged);
+  if (operation.has_hints && !may_be_purged) return std::nullopt;
+  if (operation.has_hints || !may_be_purged) return transition::PlaceQuorum::of_read(groups, all);
+  if (operation.has_site_quorums)
+    return transition::PlaceQuorum::of_read(groups, 1, SiteQuorum::each);
+  return transition::PlaceQuorum::of_read(
+      groups, std::max(all - std::min<std::uint32_t>(operation.w, all) + 1, all / 2 + 1));
+}
+
+bool Gets::is_everywhere(const Operation& operation) {
+  const std::uint8_t self = operation.owners.self;
+  return operation.result.record.empty() ||
+         (operation.floors->standing().is_everywhere && (operation.included & only(self)) != 0 &&
+          operation.answers[self].digest == operation.result.digest);
+}
+
+/// Returns true if a majority in this node's site is known to hold the result of a session's get.
+bool Gets::is_spread(const Operation& operation, const Record& record) const {
+  return site_majority(operation.owners.groups).is_reached(operation.holders()) ||
+         parts_.spread.has(operation.key, operation.result.digest) ||
+         operation.floors->knows_as_spread(floor_dots(record, operation.resolver));
+}
+
+Bytes Gets::receipt_for(const Operation& operation, const Record& record, const Now& now) {
+  const bool needs_floor = operation.floors->is_session() && !is_everywhere(operation);
+  const bool spread = needs_floor && is_spread(operation, record);
+  session::Receipt receipt = receipt_of(operation.floors->standing(), now, spread);
+  receipt.is_everywhere = !needs_floor;
+  receipt.supersedes = true;
+  if (needs_floor) receipt.floor.dots = floor_dots(record, operation.resolver);
+  if (spread) parts_.spread.add(operation.key, operation.result.digest);
+  return encode(receipt);
 }
 
 /// Asks for the record of an owner that has sent only its digest, unless another owner has been
@@ -147,11 +248,16 @@ void Gets::fetch(std::uint64_t id, Operation& operation, std::uint8_t owner, con
 }
 
 bool Gets::ask_next(std::uint64_t id, Operation& operation, const Now& now) {
-  const bool full_comes = operation.has_full || operation.reads.in(Read::full) != 0;
   const transition::Places useful =
       operation.quorum.counts_sites()
           ? operation.worth_asking(operation.settled(), operation.hoped_for())
           : ~transition::Places{0};
+  return ask_among(id, operation, useful, now);
+}
+
+bool Gets::ask_among(std::uint64_t id, Operation& operation, transition::Places useful,
+                     const Now& now) {
+  const bool full_comes = operation.has_full || operation.reads.in(Read::full) != 0;
   for (std::size_t i = 0; i < operation.owners.readable; ++i) {
     const std::uint8_t owner = operation.order[i];
     if (operation.reads[owner] != Read::idle || (useful >> owner & 1) == 0) continue;
@@ -365,6 +471,7 @@ void Gets::on_hedge(const TagParts& timer, const Now& now) {
   Operation* operation = operations_.find(id);
   if (operation == nullptr) return;
   if (parts_.may_hedge(timer, now.time)) {
+    if (operation->spreads_until <= now.time) operation->spreads_until.reset();
     operation->is_hedged = true;
     operation->note_silence(now.time);
     const bool is_asked =
@@ -388,6 +495,8 @@ void Gets::answer(std::uint64_t id, Operation& operation, const Now& now) {
                        .siblings = visible(*record, operation.resolver, now.wall, shown),
                        .weak = operation.is_weak};
   if (operation.is_for_feed) reply.digest = operation.result.digest;
+  const Bytes receipt = operation.floors ? receipt_for(operation, *record, now) : Bytes();
+  reply.receipt = receipt;
   reply.stand_ins = operation.stand_ins(operation.settled());
   if (operation.wants_evidence) {
     reply.evidence.agreed = !operation.differed;
@@ -538,6 +647,7 @@ bool Gets::move_on(std::uint64_t id, Operation& operation, const Now& now) {
 
 /// Starts the retry of a read. Answers to earlier attempts are not reused.
 void Gets::begin(std::uint64_t id, Operation& operation, const Now& now) {
+  if (operation.floors) read_standing(operation, now);
   add_first_timer(id, operation, now);
   advance(id, operation, now);
 }
@@ -556,6 +666,11 @@ void Gets::begin_repair(std::uint64_t id, Operation& operation, const Now& now) 
     }
     ++parts_.counters.mismatches;
     add_hedge_timer(id, operation, now);
+  }
+  if (operation.floors && operation.floors->is_session() && !is_everywhere(operation) &&
+      !is_spread(operation, operation.result.decoded())) {
+    operation.spreads_until = now.time + std::min<Duration>(limits::session_spread_patience,
+                                                            (operation.deadline - now.time) / 4);
   }
   advance_repair(id, operation, now);
 }
@@ -586,6 +701,7 @@ void Gets::advance_repair(std::uint64_t id, Operation& operation, const Now& now
 bool Gets::are_enough_holders(const Operation& operation, transition::Places holders) const {
   if (!operation.quorum.is_reached(holders)) return false;
   const Owners& owners = operation.owners;
+  if (operation.spreads_until && !site_majority(owners.groups).is_reached(holders)) return false;
   if (!operation.is_for_feed || owners.groups.stage == Stage::stable) return true;
   const Needed w = holders_for_feed(parts_.outbox.quorums(operation.bucket), owners);
   return operation.result.record.empty() ||
@@ -596,16 +712,23 @@ bool Gets::are_enough_holders(const Operation& operation, transition::Places hol
 /// false if no owner is left.
 bool Gets::repair_another(std::uint64_t id, Operation& operation) {
   if (operation.result.record.empty()) return false;
+  const transition::Places holders = operation.holders();
+  const bool spreads = operation.spreads_until && operation.quorum.is_reached(holders);
+  const transition::Places useful =
+      spreads ? site_majority(operation.owners.groups).worth_asking(holders)
+              : operation.quorum.worth_asking(0);
   for (std::size_t i = 0; i < operation.owners.readable; ++i) {
     const std::uint8_t owner = operation.order[i];
     if (operation.owners.is_fallback(owner)) break;
     if (operation.repairs[owner] != Repair::none || operation.reads[owner] == Read::failed)
       continue;
-    if ((operation.quorum.worth_asking(0) & ~operation.holders() & only(owner)) == 0) continue;
+    if ((useful & ~holders & only(owner)) == 0) continue;
     repair(id, operation, owner);
     return true;
   }
-  for (std::uint8_t owner = 0; operation.is_for_feed && owner < operation.owners.count; ++owner) {
+  if (!operation.is_for_feed && !spreads) return false;
+  for (std::uint8_t owner = 0; owner < operation.owners.count; ++owner) {
+    if (spreads && (useful & only(owner)) == 0) continue;
     const bool answers_reads = (operation.owners.groups.readers() >> owner & 1) != 0;
     if (answers_reads || operation.repairs[owner] != Repair::none) continue;
     repair(id, operation, owner);
@@ -624,7 +747,8 @@ bool Gets::may_replace_damaged(const Operation& operation) {
 }
 
 void Gets::repair(std::uint64_t id, Operation& operation, std::uint8_t owner) {
-  ++parts_.counters.repairs;
+  ++(operation.spreads_until && !operation.differed ? parts_.counters.spread
+                                                    : parts_.counters.repairs);
   const bool may_replace = may_replace_damaged(operation);
   if (owner == operation.owners.self && !may_replace && operation.reads[owner] != Read::answered) {
     return operation.repairs.set(owner, Repair::failed);

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -9,6 +10,7 @@
 #include "node/coordinator/common/place_states.h"
 #include "node/coordinator/reads/merged_record.h"
 #include "node/coordinator/reads/read_plan.h"
+#include "node/coordinator/sessions/floors.h"
 #include "ring/bucket.h"
 
 namespace coterie::coordinator {
@@ -25,6 +27,9 @@ namespace coterie::coordinator {
 ///
 /// If an owner fails or is slow, the get asks another one. A sloppy read that runs out of owners
 /// may also ask fallbacks. Fallbacks answer from their hints and are not repaired.
+///
+/// A get with Floors asks further owners until its result meets them. In a session, it then brings
+/// a recent result to a majority, so that the session's later reads need no more than that.
 class Gets {
  public:
   explicit Gets(Parts& parts) : parts_(parts) {}
@@ -93,8 +98,11 @@ class Gets {
     std::uint8_t w = 0;
     Durability durability = Durability::commit;
     bool wants_evidence = false;
+    bool has_hints = false;  // true in a sloppy bucket, also if this read is strict
+    bool has_site_quorums = false;
     Follower* follower = nullptr;
     std::uint64_t follower_id = 0;
+    std::optional<Floors> floors;
   };
 
   struct Operation : Asked, ReadPlan {
@@ -120,6 +128,8 @@ class Gets {
     bool differed = false;
     bool is_hedged = false;
     bool has_full = false;  // an owner has sent its record, or said that there is none
+    // While this is set, a session's get waits for a majority to hold its result.
+    std::optional<Instant> spreads_until;
     std::string last_error;
 
     void reset();
@@ -142,6 +152,15 @@ class Gets {
   void advance(std::uint64_t id, Operation& operation, const Now& now);
   void fetch(std::uint64_t id, Operation& operation, std::uint8_t owner, const Now& now);
   [[nodiscard]] bool ask_next(std::uint64_t id, Operation& operation, const Now& now);
+  [[nodiscard]] bool ask_among(std::uint64_t id, Operation& operation, transition::Places useful,
+                               const Now& now);
+  void read_standing(Operation& operation, const Now& now);
+  [[nodiscard]] bool advance_to_floors(std::uint64_t id, Operation& operation, const Now& now);
+  [[nodiscard]] static std::optional<transition::PlaceQuorum> quorum_for_context(
+      const Operation& operation, const Record& record);
+  [[nodiscard]] static bool is_everywhere(const Operation& operation);
+  [[nodiscard]] bool is_spread(const Operation& operation, const Record& record) const;
+  [[nodiscard]] Bytes receipt_for(const Operation& operation, const Record& record, const Now& now);
   void ask(std::uint64_t id, Operation& operation, std::uint8_t owner, bool is_full,
            const Now& now);
   void read_local(std::uint64_t id, Operation& operation);

@@ -38,4 +38,8 @@ Result<std::uint64_t> MergedRecord::add(BytesView key, BytesView theirs, Resolve
   return their_digest;
 }
 
+Record MergedRecord::decoded() const {
+  return record.empty() ? Record() : decode_checked_record(record).value_or(Record());
+}
+
 }  // namespace coterie::coordinator

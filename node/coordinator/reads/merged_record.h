@@ -5,6 +5,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/policy.h"
+#include "storage/records/record.h"
 
 namespace coterie::coordinator {
 
@@ -17,6 +18,8 @@ struct MergedRecord {
   /// `theirs`. Errors: corrupt, unsupported_version, too_large (the merged context has too many
   /// actors).
   [[nodiscard]] Result<std::uint64_t> add(BytesView key, BytesView theirs, Resolver resolver);
+  /// Returns the record, which is empty if no owner has sent one. It points into this object.
+  [[nodiscard]] Record decoded() const;
 };
 
 }  // namespace coterie::coordinator

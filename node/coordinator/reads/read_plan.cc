@@ -24,6 +24,11 @@ void AskedRead::renew_r(const Outbox& outbox, const Owners& among) {
   need(is_weak ? needed : needed.and_also(of_bucket), quorums, among);
 }
 
+void AskedRead::widen(Needed needed, const Owners& among) {
+  r = std::max(r, static_cast<std::uint8_t>(needed.of_readers(among.groups.stage)));
+  r_sites = std::max(r_sites, needed.sites);
+}
+
 void AskedRead::need(Needed needed, transition::Quorums of, const Owners& among) {
   if (is_for_feed) needed = needed.and_also(holders_for_feed(of, among));
   r = static_cast<std::uint8_t>(needed.of_readers(among.groups.stage));

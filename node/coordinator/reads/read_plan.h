@@ -30,6 +30,8 @@ struct AskedRead {
   /// of copies may have changed, so the old `r` could miss writes. Unless the read was weak from
   /// the start, it gets at least the bucket's new R.
   void renew_r(const Outbox& outbox, const Owners& among);
+  /// Makes the read ask at least these owners.
+  void widen(transition::Needed needed, const Owners& among);
 
  private:
   void need(transition::Needed needed, transition::Quorums of, const Owners& among);

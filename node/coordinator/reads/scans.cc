@@ -76,6 +76,7 @@ void Scans::Operation::reset() {
   }
   held_bytes = 0;
   is_stale = false;
+  repair.reset();
   last_error.clear();
 }
 
@@ -124,6 +125,10 @@ bool Scans::Operation::may_lack(BytesView key) const {
   });
 }
 
+bool Scans::Operation::is_everywhere() const {
+  return floors->standing().is_everywhere && pages[owners.self].read == Read::answered;
+}
+
 void Scans::Operation::note_silence(Instant now) {
   const auto is_awaited = [this](std::size_t place) {
     return pages[place].read == Read::asked || pages[place].read == Read::durable;
@@ -139,6 +144,8 @@ void Scans::Asked::set_range(const Start& start, KeyRange rest, WallTime dead_at
   descends = scan.descends;
   shape = scan.shape;
   is_for_removal = scan.for_removal;
+  has_partition_key = !scan.partition_key.empty();
+  durability = start.bucket.durability;
   dead_at_ms = static_cast<std::uint64_t>(dead_at.time_since_epoch().count());
   limit_records = scan.limit_records == 0 ? most : std::min(scan.limit_records, most);
   // If the client's cursor points into another bucket, cut off the key in it. Otherwise a client
@@ -175,6 +182,12 @@ void Scans::start(const Start& start, const Now& now) {
     return refuse({.code = ErrorCode::invalid_argument,
                    .message = "a scan for a backup or a feed cannot descend, or leave values out"});
   }
+  std::optional<Floors> floors;
+  if (!start.scan.session.empty() && is_for_client && !start.bucket.is_linearizable()) {
+    auto decoded = Floors::decode(start.scan.session, {}, {});
+    if (!decoded) return refuse(decoded.error());
+    floors = *std::move(decoded);
+  }
   if (start.deadline <= now.time) {
     return refuse(
         {.code = ErrorCode::expired, .message = "the deadline passed before the scan began"});
@@ -189,6 +202,9 @@ void Scans::start(const Start& start, const Now& now) {
   Operation& operation = *operations_.find(*id);
   operation.set_range(start, *std::move(unread), is_for_client ? now.wall : WallTime());
   operation.backup = start.scan.backup;
+  operation.floors = std::move(floors);
+  operation.began = now.time;
+  operation.widened_to = Breadth::none;
   operation.client = start.client;
   operation.deadline = start.deadline;
   operation.waits = {.since = now.time};
@@ -209,6 +225,7 @@ void Scans::start(const Start& start, const Now& now) {
   operation.flush = parts_.outbox.flush_state(start.bucket.id);
   operation.is_linearizable = start.bucket.is_linearizable();
   if (operation.is_weak) ++parts_.counters.weak;
+  if (operation.floors) read_standing(operation);
   advance(*id, operation, now);
   if (operations_.find(*id) == nullptr) return;
   add_timers(*id, operation, now);
@@ -242,18 +259,38 @@ bool Scans::move_on(std::uint64_t id, Operation& operation, const Now& now) {
 
 /// Advances a scan as far as the answers received so far allow, which may finish it.
 void Scans::advance(std::uint64_t id, Operation& operation, const Now& now) {
+  if (operation.repair) return advance_repair(id, operation, now);
   for (;;) {
     if (operation.quorum.is_reached(operation.answered())) {
       if (ask_again(id, operation)) continue;
+      if (operation.floors && widen_for_session(operation)) continue;
       if (!operation.backup.empty()) return answer_backup(id, operation, now);
       return answer(id, operation, now);
     }
     if (operation.quorum.is_reached(operation.hoped_for())) return;
     if (!ask_next(id, operation)) {
+      const Breadth breadth = operation.widened_to;
       return fail(id, operation, ErrorCode::unavailable,
-                  operation.too_few(operation.hoped_for(), operation, operation.last_error));
+                  (breadth == Breadth::none ? "" : Floors::why(breadth) + "; ") +
+                      operation.too_few(operation.hoped_for(), operation, operation.last_error));
     }
   }
+}
+
+/// Raises the quorum of a session's scan, and returns true, if the owners that have answered are
+/// not enough. Unless the partition key is everywhere, the scan needs a majority in any case: a
+/// later read must not show a record that this one shows as deleted.
+bool Scans::widen_for_session(Operation& operation) {
+  const Floors& floors = *operation.floors;
+  const bool has_own_copy = operation.pages[operation.owners.self].read == Read::answered;
+  const Breadth breadth = std::max(floors.breadth({.has_own_copy = has_own_copy}),
+                                   operation.is_everywhere() ? Breadth::none : Breadth::own_site);
+  operation.widen(needed_for(breadth, operation.owners.groups), operation.owners);
+  operation.quorum = operation.owners.of_read(operation.r, operation.r_sites);
+  if (operation.quorum.is_reached(operation.answered())) return false;
+  operation.widened_to = breadth;
+  ++parts_.counters.widened;
+  return true;
 }
 
 /// Handles a purge that happened during the scan: owners that read their page before the purge are
@@ -320,7 +357,7 @@ wire::ReplicaScan Scans::message_to(const Operation& operation, std::uint8_t own
           .flush_step = operation.flush.step,
           .descends = operation.descends,
           .dead_at_ms = operation.dead_at_ms,
-          .wants_outlines = operation.shape != wire::RangeShape::records,
+          .wants_outlines = operation.shape != wire::RangeShape::records && !operation.floors,
           .takes_reach = is_for_client};
 }
 
@@ -345,9 +382,15 @@ void Scans::ask(std::uint64_t id, Operation& operation, std::uint8_t owner) {
   parts_.load.sent(target.node);
 }
 
+void Scans::read_standing(Operation& operation) {
+  const BytesView key = operation.has_partition_key ? BytesView(operation.range.from) : BytesView();
+  operation.floors->set_standing(parts_.local.standing(operation.partition, key, operation.began));
+}
+
 void Scans::scan_local(std::uint64_t id, Operation& operation) {
   const std::uint8_t self = operation.owners.self;
   Page& page = operation.pages[self];
+  if (operation.floors) read_standing(operation);
   Result<LocalScan> local =
       parts_.local.scan(message_to(operation, self),
                         make_tag({.operation = id,
@@ -404,7 +447,15 @@ void Scans::on_answer(const TagParts& tag, NodeId from, const wire::ReplicaScanR
   advance(tag.operation, *operation, now);
 }
 
+void Scans::on_repaired(const TagParts& tag, NodeId from, const Now& now) {
+  Operation* operation = find(tag, from);
+  if (operation == nullptr || !operation->repair || tag.purpose != Purpose::repair) return;
+  operation->repair->on_stored(tag.owner);
+  advance_repair(tag.operation, *operation, now);
+}
+
 void Scans::on_local_durable(const TagParts& tag, const Now& now) {
+  if (tag.purpose == Purpose::repair) return on_repaired(tag, parts_.self, now);
   Operation* operation = find(tag, parts_.self);
   if (operation == nullptr || !awaits(operation->pages[tag.owner], Read::durable, tag)) return;
   operation->pages[tag.owner].read = Read::answered;
@@ -414,6 +465,11 @@ void Scans::on_local_durable(const TagParts& tag, const Now& now) {
 
 void Scans::on_error(const TagParts& tag, NodeId from, const Error& error, const Now& now) {
   Operation* operation = find(tag, from);
+  if (operation != nullptr && operation->repair) {
+    operation->repair->on_failed(tag.owner);
+    operation->last_error = error.message;
+    return advance_repair(tag.operation, *operation, now);
+  }
   if (operation == nullptr || !awaits(operation->pages[tag.owner], Read::asked, tag)) return;
   const bool is_news = operation->pages[tag.owner].is_counted;
   uncount(*operation, tag.owner);
@@ -469,7 +525,7 @@ void Scans::on_deadline(std::uint64_t id, const Now& now) {
 void Scans::on_hedge(const TagParts& timer, const Now& now) {
   const std::uint64_t id = timer.operation;
   Operation* operation = operations_.find(id);
-  if (operation == nullptr || !parts_.may_hedge(timer, now.time)) return;
+  if (operation == nullptr || operation->repair || !parts_.may_hedge(timer, now.time)) return;
   operation->note_silence(now.time);
   if (ask_next(id, *operation)) ++parts_.counters.hedges;
   advance(id, *operation, now);
@@ -504,6 +560,45 @@ void Scans::answer(std::uint64_t id, Operation& operation, const Now& now) {
     return advance(id, operation, now);
   }
   if (merged.doubtful) return ask_for_all_records(id, operation, *merged.doubtful, now);
+  if (operation.floors) return begin_repair(id, operation, std::move(merged), now);
+  reply(id, operation, std::move(merged), {});
+}
+
+void Scans::begin_repair(std::uint64_t id, Operation& operation, Merged merged, const Now& now) {
+  if (operation.is_everywhere() && merged.records.empty()) {
+    session::Receipt receipt = receipt_of(operation.floors->standing(), now, true);
+    receipt.is_everywhere = true;
+    return reply(id, operation, std::move(merged), encode(receipt));
+  }
+  Generation generation{UINT64_MAX};
+  for (const Page& page : operation.pages) {
+    if (page.read == Read::answered) generation = std::min(generation, page.generation);
+  }
+  operation.repair.emplace(parts_,
+                           PageRepair::Start{.scan = id,
+                                             .asked = operation,
+                                             .plan = operation,
+                                             .answered = operation.answered(),
+                                             .generation = generation,
+                                             .durability = operation.durability},
+                           std::exchange(merged.records, {}));
+  operation.page = std::move(merged);
+  advance_repair(id, operation, now);
+}
+
+void Scans::advance_repair(std::uint64_t id, Operation& operation, const Now& now) {
+  if (operation.repair->is_done()) {
+    reply(id, operation, *std::move(operation.page),
+          encode(receipt_of(operation.floors->standing(), now, true)));
+  } else if (operation.repair->has_failed()) {
+    fail(id, operation, ErrorCode::unavailable,
+         "the session must not read older data later, but too few owners could store the records "
+         "of this page: " +
+             operation.last_error);
+  }
+}
+
+void Scans::reply(std::uint64_t id, Operation& operation, Merged merged, BytesView receipt) {
   Bytes cursor;
   if (merged.has_more) {
     Bytes last(merged.last);
@@ -521,7 +616,8 @@ void Scans::answer(std::uint64_t id, Operation& operation, const Now& now) {
                                       .stand_ins = operation.stand_ins(operation.answered()),
                                       .count = static_cast<std::uint32_t>(count),
                                       .is_shaped = operation.descends ||
-                                                   operation.shape != wire::RangeShape::records});
+                                                   operation.shape != wire::RangeShape::records,
+                                      .receipt = receipt});
   release(id, operation);
 }
 
@@ -601,6 +697,7 @@ void Scans::uncount(Operation& operation, std::size_t owner) {
 void Scans::release(std::uint64_t id, Operation& operation) {
   for (std::size_t owner = 0; owner < operation.owners.total; ++owner) uncount(operation, owner);
   // Pages are large, so free them now rather than when the operation's slot is reused.
+  operation.page.reset();
   for (Page& page : operation.pages) page.entries = {};
   parts_.held_bytes -= operation.held_bytes;
   operations_.release(id);
@@ -656,8 +753,12 @@ bool Scans::add_record(Operation& operation, const KeyParts& parts, Merged& merg
       operation.is_for_feed && (is_changing || !do_agree(operation, merged.last));
   const bool is_half_deleted = operation.is_for_removal && !do_agree(operation, merged.last) &&
                                !is_planted("half deletes stay");
+  const bool differs = operation.floors && !do_agree(operation, merged.last);
   Record record;
   if (!merge_key(operation, merged.last, record)) return false;
+  if ((differs || (operation.floors && is_changing)) && !is_planted("page stays on a minority")) {
+    merged.records.push_back({merged.last, encode_record(merged.last, record), differs});
+  }
   Bytes unused;
   Bytes& shown = operation.resolver == Resolver::merge ? merged.contexts.emplace_back() : unused;
   wire::ScanEntry entry{.partition_key = parts.partition_key,

@@ -9,7 +9,9 @@
 #include <vector>
 
 #include "node/coordinator/common/parts.h"
+#include "node/coordinator/reads/page_repair.h"
 #include "node/coordinator/reads/read_plan.h"
+#include "node/coordinator/sessions/floors.h"
 #include "ring/bucket.h"
 #include "storage/records/key.h"
 #include "storage/records/record.h"
@@ -18,7 +20,7 @@ namespace coterie::coordinator {
 
 /// The scans that this shard coordinates; see Coordinator. Each result page is merged from the
 /// pages of R owners. If some of those pages were truncated, the merged page ends where the
-/// shortest one ends. Scans do no read repair.
+/// shortest one ends. Only the scans of sessions do read repair.
 ///
 /// Owners leave out their deleted and expired records. If such a page lacks a key that another one
 /// has, the scan cannot tell a tombstone from a missed write. It then asks again for all records.
@@ -43,6 +45,7 @@ class Scans {
 
   void on_answer(const TagParts& tag, NodeId from, const wire::ReplicaScanReply& reply,
                  const Now& now);
+  void on_repaired(const TagParts& tag, NodeId from, const Now& now);
   void on_local_durable(const TagParts& tag, const Now& now);
   void on_error(const TagParts& tag, NodeId from, const Error& error, const Now& now);
   void on_peer_lost(NodeId peer, const Carried& carried, const Now& now);
@@ -91,8 +94,26 @@ class Scans {
     bool is_linearizable = false;
     bool hides_other_buckets = false;
     Bytes backup;  // an encoded wire::BackupScan, or empty if the scan is not for a backup
+    std::optional<Floors> floors;  // only in a session
+    Instant began;
+    Breadth widened_to = Breadth::none;
+    bool has_partition_key = false;
+    Durability durability = Durability::commit;
 
     void set_range(const Start& start, KeyRange rest, WallTime dead_at);
+  };
+
+  /// The page that the client gets. The contexts of `entries`, and the values of a merging bucket,
+  /// point into `contexts`.
+  struct Merged {
+    std::vector<wire::ScanEntry> entries;
+    std::deque<Bytes> contexts;
+    std::size_t bytes = 0;
+    BytesView last;  // the last key that the page covers
+    bool has_more = false;
+    /// Set if an owner may have left out its record of the first key. The scan must then ask again.
+    std::optional<BytesView> doubtful;
+    std::vector<PageRepair::Merged> records;  // only in a session
   };
 
   struct Operation : Asked, ReadPlan {
@@ -103,6 +124,9 @@ class Scans {
     // progress (Parts::held_bytes).
     std::size_t held_bytes = 0;
     std::string last_error;
+    // These two are set while the page of a session waits for its repair.
+    std::optional<Merged> page;
+    std::optional<PageRepair> repair;
 
     void reset();
     /// Records, for the log of slow requests, that the scan has waited until `now` for a node that
@@ -116,24 +140,14 @@ class Scans {
     [[nodiscard]] bool is_before(BytesView one, BytesView other) const {
       return descends ? other < one : one < other;
     }
+    /// Returns true if all owners have the records of this node's page. Only for a session.
+    [[nodiscard]] bool is_everywhere() const;
     [[nodiscard]] bool is_well_formed(const Page& page) const;
     /// Returns the next key to merge. Returns nullopt if no key is left, or if the next key lies
     /// beyond `reach`.
     [[nodiscard]] std::optional<BytesView> next_key(std::optional<BytesView> reach) const;
     /// Returns true if an owner may have left out its record of `key`, which is the next key.
     [[nodiscard]] bool may_lack(BytesView key) const;
-  };
-
-  /// The page that the client gets. The contexts of `entries`, and the values of a merging bucket,
-  /// point into `contexts`.
-  struct Merged {
-    std::vector<wire::ScanEntry> entries;
-    std::deque<Bytes> contexts;
-    std::size_t bytes = 0;
-    BytesView last;  // the last key that the page covers
-    bool has_more = false;
-    /// Set if an owner may have left out its record of the first key. The scan must then ask again.
-    std::optional<BytesView> doubtful;
   };
 
   [[nodiscard]] Operation* find(const TagParts& tag, NodeId from);
@@ -158,6 +172,11 @@ class Scans {
                                   const Now& now);
   void ask_for_all_records(std::uint64_t id, Operation& operation, BytesView first, const Now& now);
   void answer(std::uint64_t id, Operation& operation, const Now& now);
+  void read_standing(Operation& operation);
+  [[nodiscard]] bool widen_for_session(Operation& operation);
+  void begin_repair(std::uint64_t id, Operation& operation, Merged merged, const Now& now);
+  void advance_repair(std::uint64_t id, Operation& operation, const Now& now);
+  void reply(std::uint64_t id, Operation& operation, Merged merged, BytesView receipt);
   void answer_backup(std::uint64_t id, Operation& operation, const Now& now);
   void fail(std::uint64_t id, Operation& operation, ErrorCode code, std::string_view why);
   void drop(Operation& operation, std::uint8_t owner, const Error& error);

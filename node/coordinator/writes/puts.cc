@@ -10,6 +10,7 @@
 #include "base/spare_buffers.h"
 #include "node/coordinator/common/asked_quorum.h"
 #include "node/coordinator/common/move_on.h"
+#include "node/coordinator/sessions/floors.h"
 #include "node/coordinator/writes/put_errors.h"
 #include "storage/records/aliases.h"
 #include "storage/records/versions.h"
@@ -22,14 +23,18 @@ using put_errors::not_executed;
 using put_errors::unavailable;
 using put_errors::unknown;
 
-/// Returns the context for the reply to a retried put whose first attempt minted `dot`. The result
-/// is empty if the context in the client's request cannot be decoded.
-Bytes context_again(const Puts::Start& start, const Record& record, const Dot& dot,
-                    Timestamp timestamp) {
-  const Result<ClientContext> before = decode_context(start.key, start.put.context);
+/// Returns the context for the reply to a retried put. `record` is null if this node has lost it.
+/// The result is empty if the context in the client's request cannot be decoded.
+Bytes context_again(const Puts::Start& start, const Record* record,
+                    const RequestMemory::Entry& first) {
+  Result<ClientContext> before = decode_context(start.key, start.put.context);
   if (!before || start.put.is_change) return {};
-  return encode_context(
-      start.key, context_after_retry(record, *before, dot, timestamp, start.bucket.resolver));
+  if (record == nullptr) {
+    name_write(before->seen, first.dot);
+    return encode_context(start.key, *before);
+  }
+  return encode_context(start.key, context_after_retry(*record, *before, first.dot, first.timestamp,
+                                                       start.bucket.resolver));
 }
 
 Durability durability_of(const wire::Put& put, const Bucket& bucket) {
@@ -105,6 +110,14 @@ void Puts::start(const Start& start, const Now& now) {
     return refuse(start.client, {.code = ErrorCode::expired,
                                  .message = "the deadline passed before the write began"});
   }
+  // No horizon accounts for a write that lies only in hints.
+  if (!start.put.session.empty() && owners.is_self_fallback()) {
+    return refuse(start.client,
+                  {.code = ErrorCode::unavailable,
+                   .message = "no owner of the key can be reached, and the write of a "
+                              "session needs one; nothing was executed",
+                   .retry_after_ms = unavailable_retry_ms});
+  }
   if (!may_reach(w, start.placement, owners)) {
     return refuse(start.client, unavailable(w, start.placement, owners));
   }
@@ -156,6 +169,12 @@ void Puts::mint(const Start& start, const Owners& owners, Needed w, const Now& n
   operation.outcomes = std::move(minted->outcomes);
   operation.siblings = minted->siblings;
   operation.dot = minted->dot;
+  operation.timestamp = minted->timestamp;
+  if (!start.put.session.empty()) {
+    const Result<Record> record = decode_checked_record(minted->record);
+    operation.digest = digest_of_encoded(minted->record);
+    prepare_receipt(operation, start, record ? &*record : nullptr, now);
+  }
   replicate(*id, operation,
             {.record = minted->record,
              .generation = minted->generation,
@@ -229,9 +248,9 @@ void Puts::send_again(const Start& start, const Owners& owners, Needed w,
   const bool is_here = record && record->context.covers(known.dot);
   operation.siblings = known.siblings;
   operation.dot = known.dot;
-  if (is_here) {
-    operation.context = context_again(start, *record, known.dot, known.timestamp);
-  }
+  operation.timestamp = known.timestamp;
+  if (!start.put.session.empty()) prepare_receipt(operation, start, nullptr, now);
+  operation.context = context_again(start, is_here ? &*record : nullptr, known);
   if (is_here && !start.bucket.is_merging()) {
     operation.siblings =
         static_cast<std::uint16_t>(std::min<std::size_t>(record->siblings.size(), UINT16_MAX));
@@ -240,7 +259,6 @@ void Puts::send_again(const Start& start, const Owners& owners, Needed w,
   const bool has_votes = known.replicas == owners.replicas &&
                          known.votes >= (w.sites == SiteQuorum::none ? w.of_old : owners.replicas);
   if (has_votes && satisfies(known.durability, operation.durability)) {
-    if (!is_here) operation.context = start.put.context;
     operation.stand_ins_known = known.stand_ins;
     answer(operation);
     operations_.release(*id);
@@ -280,6 +298,8 @@ std::optional<std::uint64_t> Puts::begin(const Start& start, const Owners& owner
   operation.durability = durability_of(start.put, start.bucket);
   operation.is_weak = w.is_below(w_of(transition::quorums_of(start.bucket), owners));
   operation.wants_evidence = start.put.want_evidence;
+  operation.receipt.reset();
+  operation.digest = 0;
   return id;
 }
 
@@ -378,6 +398,8 @@ void Puts::on_vote(const TagParts& tag, NodeId from, const Now& now) {
   if (operation->owners.nodes[tag.owner] != from) return;
   if (operation->votes[tag.owner] != Vote::waiting) return;
   if (!operation->is_answered) operation->owners.waited_for(tag.owner, operation->waits, now.time);
+  // After a change of owners, this vote may be the first of a node that owns the key.
+  if (operation->receipt) operation->receipt->floor.time_ms = floor_time(now);
   parts_.owner_times.note(&OwnerTimes::Owner::writes, from, now.time - operation->sent);
   vote(*operation, tag.owner, Vote::yes);
   settle(tag.operation, *operation);
@@ -548,8 +570,39 @@ void Puts::answer(const Operation& operation, ClientHandle client, bool is_weak)
     reply.evidence.agreed = operation.votes.in(Vote::no) == 0;
     reply.evidence.hints = static_cast<std::uint16_t>(operation.hints + reply.stand_ins);
   }
+  const Bytes receipt = operation.receipt ? receipt_for(operation) : Bytes();
+  reply.receipt = receipt;
+  Bytes version;
+  if (!operation.outcomes.empty()) {
+    ClientContext named{.seen = {}, .greatest = operation.timestamp};
+    name_write(named.seen, operation.dot);
+    reply.version = version = encode_context(operation.key, named);
+  }
   const Answering answering(parts_, operation.waits);
   parts_.outbox.reply(client, reply);
+  give_back(std::move(version));
+}
+
+/// `minted` is the record that the put has made, or null for a retry.
+void Puts::prepare_receipt(Operation& operation, const Start& start, const Record* minted,
+                           const Now& now) {
+  session::Receipt& receipt = operation.receipt.emplace(
+      receipt_of(parts_.local.standing(operation.partition, {}, now.time), now, true));
+  // A write among siblings has not read its key first.
+  receipt.supersedes = start.bucket.resolver != Resolver::siblings;
+  if (minted != nullptr) receipt.floor.dots = floor_dots(*minted, start.bucket.resolver);
+  if (receipt.floor.dots.empty())
+    receipt.floor.dots = {{operation.dot.actor.value, operation.dot.sequence}};
+}
+
+Bytes Puts::receipt_for(const Operation& operation) {
+  session::Receipt receipt = *operation.receipt;
+  if (!site_majority(operation.owners.groups).is_reached(operation.yes)) {
+    receipt.floor.holders = session::Holders::some_owner();
+  } else if (operation.digest != 0) {
+    parts_.spread.add(operation.key, operation.digest);
+  }
+  return encode(receipt);
 }
 
 void Puts::give_up(Operation& operation, std::string_view why) {

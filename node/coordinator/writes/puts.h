@@ -3,6 +3,7 @@
 #include <array>
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -68,6 +69,7 @@ class Puts {
     std::uint64_t remembered = 0;  // its serial number in RequestMemory; 0 if it has no request id
     PartitionId partition;
     Dot dot;
+    Timestamp timestamp;
     BucketId bucket;
     transition::Needed w;  // how many old and new owners must confirm the write
     wire::Quorum asked_w;
@@ -78,6 +80,9 @@ class Puts {
     bool is_sloppy = false;
     bool is_weak = false;
     bool wants_evidence = false;
+    /// Only in a session. It names `own_site` as its holders until the put is answered.
+    std::optional<session::Receipt> receipt;
+    std::uint64_t digest = 0;  // of the minted record; only in a session
   };
 
   struct Operation : Asked, PutVotes {
@@ -143,6 +148,9 @@ class Puts {
   void settle(std::uint64_t id, Operation& operation);
   void answer(Operation& operation);
   void answer(const Operation& operation, ClientHandle client, bool is_weak);
+  void prepare_receipt(Operation& operation, const Start& start, const Record* minted,
+                       const Now& now);
+  [[nodiscard]] Bytes receipt_for(const Operation& operation);
   void give_up(Operation& operation, std::string_view why);
   void refuse(ClientHandle client, const Error& error);
   void vote(Operation& operation, std::size_t owner, Vote vote);

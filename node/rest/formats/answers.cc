@@ -97,6 +97,7 @@ void write_changed(JsonWriter& json, const RecordState& state) {
     json.close('}');
   }
   write_evidence(json.close(']'), state);
+  if (!state.version.empty()) json.key("version").text(context_text(state.version));
   json.close('}');
 }
 

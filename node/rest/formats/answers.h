@@ -23,6 +23,7 @@ struct RecordState {
   std::optional<std::uint64_t> revision = {};      ///< only in a linearizable bucket
   bool is_weak = false;
   std::uint16_t stand_ins = 0;
+  BytesView version = {};  ///< only after a change
 };
 
 /// Appends the headers that a read and a write have in common.

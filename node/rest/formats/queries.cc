@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/index_limits.h"
+#include "base/text/base64.h"
 #include "node/rest/formats/answers.h"
 #include "node/rest/formats/json.h"
 #include "node/rest/formats/texts.h"
@@ -128,7 +129,7 @@ Bytes page_document(const wire::FindReply& page, wire::RangeShape shape) {
     json.close(']');
   }
   json.key("cursor");
-  page.cursor.empty() ? json.raw("null") : json.text(cursor_text(page.cursor));
+  page.cursor.empty() ? json.raw("null") : json.text(to_url_base64(page.cursor));
   json.close('}');
   return out;
 }

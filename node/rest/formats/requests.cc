@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "base/text/base64.h"
 #include "base/text/text.h"
 #include "base/transaction_limits.h"
 #include "base/wire/merging.h"

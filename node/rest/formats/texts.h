@@ -1,6 +1,5 @@
 #pragma once
 
-#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -16,11 +15,6 @@ namespace coterie::rest {
 }
 /// Returns the start of a client's text in quotes, for a message.
 [[nodiscard]] std::string shown(std::string_view text);
-
-/// Returns Base64 that a URL can hold as it is.
-[[nodiscard]] std::string cursor_text(BytesView bytes);
-/// Decodes Base64 in either alphabet, with or without padding.
-[[nodiscard]] std::optional<Bytes> from_any_base64(std::string_view text);
 
 /// An empty context becomes `none`, because many tools drop a header without a value.
 [[nodiscard]] std::string context_text(BytesView context);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/codec.h"
+#include "base/text/base64.h"
 #include "base/text/text.h"
 #include "node/rest/formats/limits.h"
 #include "node/rest/formats/texts.h"

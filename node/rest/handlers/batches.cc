@@ -25,7 +25,7 @@ class BatchJob final : public Job {
   BatchJob(Exchange& exchange, BatchRequests requests)
       : exchange_(exchange),
         records_{exchange.context().requests, exchange.bucket(), exchange.lifeline(),
-                 exchange.parameters().quorums},
+                 exchange.parameters().quorums, exchange.session()},
         requests_(std::move(requests)),
         followers_(requests_.size()),
         must_wait_(requests_.size()),

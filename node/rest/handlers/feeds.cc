@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/text/base64.h"
 #include "base/wire/feed_cursor.h"
 #include "client/feed/reader.h"
 #include "client/feed/reader_names.h"
@@ -87,7 +88,7 @@ Bytes line_of(const client::FeedPage& page) {
     }
     json.close('}');
   }
-  json.close(']').key("cursor").text(cursor_text(page.cursor)).key("pass").digits(page.pass);
+  json.close(']').key("cursor").text(to_url_base64(page.cursor)).key("pass").digits(page.pass);
   json.key("caught_up").truth(page.is_caught_up);
   if (page.trouble) write_error(json.key("trouble"), *page.trouble);
   return out += "}\n";
@@ -165,7 +166,7 @@ void use_reader(Exchange& exchange, RecordRequest request) {
     Bytes body;
     JsonWriter json(body);
     json.open('{').key("cursor").text(
-        cursor_text(sent.empty() ? state->values.front().value : sent));
+        to_url_base64(sent.empty() ? state->values.front().value : sent));
     json.key("revision").digits(state->revision.value_or(0)).close('}');
     exchange.respond(std::move(body));
   };

@@ -9,6 +9,7 @@
 #include "node/rest/exchange.h"
 #include "node/rest/formats/json.h"
 #include "node/rest/formats/queries.h"
+#include "node/rest/session_step.h"
 
 namespace coterie::rest {
 namespace {
@@ -43,10 +44,14 @@ void run_query(Exchange& exchange) {
                           ? values_in_body(exchange.body())
                           : values_in_url(exchange.request().query, asked);
   if (!exchange.accepts(values)) return;
+  const SessionStep step(exchange.session(),
+                         session::Scope::of_range(exchange.bucket().id, asked.key));
+  wire::Find find = find_of(exchange.bucket().id, *values, asked);
+  find.session = step.demand();
   exchange.context().finder.find(
-      find_of(exchange.bucket().id, *values, asked), stretched(limits::request_deadline_default),
-      exchange.lifeline().guard([&exchange](const Result<wire::FindReply>& page) {
-        if (!exchange.accepts(page)) return;
+      find, stretched(limits::request_deadline_default),
+      exchange.lifeline().guard([&exchange, step](const Result<wire::FindReply>& page) {
+        if (!exchange.accepts(step.take(page))) return;
         exchange.respond(page_document(*page, exchange.parameters().shape));
       }));
 }

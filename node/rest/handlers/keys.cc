@@ -5,6 +5,7 @@
 
 #include "base/wire/expiry.h"
 #include "node/rest/exchange.h"
+#include "node/rest/formats/texts.h"
 #include "node/rest/records.h"
 
 namespace coterie::rest {
@@ -12,7 +13,7 @@ namespace {
 
 Records records_of(Exchange& exchange) {
   return {exchange.context().requests, exchange.bucket(), exchange.lifeline(),
-          exchange.parameters().quorums};
+          exchange.parameters().quorums, exchange.session()};
 }
 
 void answer_unmet_condition(Exchange& exchange, const RecordState& state, int status) {
@@ -115,10 +116,15 @@ void get_key(Exchange& exchange) {
   if (!exchange.accepts(check_key(asked.key, asked.sort_key)) ||
       !exchange.may(accounts::Role::read, asked.key))
     return;
-  records_of(exchange).read(asked.key, asked.sort_key,
-                            [&exchange](const Result<RecordState>& state) {
-                              if (exchange.accepts(state)) answer_read(exchange, *state);
-                            });
+  const std::string* text = http::find_value(exchange.request().headers, "coterie-at-least");
+  const Result<Bytes> at_least = text == nullptr ? Bytes() : parse_context(*text);
+  if (!exchange.accepts(at_least)) return;
+  records_of(exchange).read(
+      asked.key, asked.sort_key,
+      [&exchange](const Result<RecordState>& state) {
+        if (exchange.accepts(state)) answer_read(exchange, *state);
+      },
+      *at_least);
 }
 
 void put_key(Exchange& exchange) {

@@ -5,12 +5,14 @@
 #include <utility>
 
 #include "base/codec.h"
+#include "base/text/base64.h"
 #include "base/wire/key_order.h"
 #include "base/wire/stretched.h"
 #include "node/rest/exchange.h"
 #include "node/rest/formats/limits.h"
 #include "node/rest/formats/texts.h"
 #include "node/rest/records.h"
+#include "node/rest/session_step.h"
 #include "node/service/local_client_limits.h"
 #include "node/service/range_removal.h"
 
@@ -107,7 +109,7 @@ class RangeJob final : public Job {
   void answer() {
     only_counts() ? json_.key("count").number(records_) : json_.close(']');
     json_.key("cursor");
-    is_at_end() ? json_.raw("null") : json_.text(cursor_text(encode_cursor(place_, exchange_)));
+    is_at_end() ? json_.raw("null") : json_.text(to_url_base64(encode_cursor(place_, exchange_)));
     json_.close('}');
     exchange_.respond(std::move(body_));
   }
@@ -128,6 +130,8 @@ class RangeJob final : public Job {
   }
 
   void scan(std::uint32_t records) {
+    const SessionStep step(exchange_.session(),
+                           session::Scope::of_range(exchange_.bucket().id, asked_.key));
     exchange_.context().requests.scan(
         {.bucket = exchange_.bucket().id,
          .partition = place_.partition,
@@ -140,9 +144,11 @@ class RangeJob final : public Job {
          .sloppy = asked_.quorums.sloppy,
          .backup = {},
          .descends = asked_.descends,
-         .shape = asked_.shape},
-        exchange_.lifeline().guard([this, records](const Result<wire::ScanReply>& reply) {
-          reply ? take(*reply, records) : on_error(reply.error());
+         .shape = asked_.shape,
+         .session = step.demand()},
+        exchange_.lifeline().guard([this, records, step](const Result<wire::ScanReply>& reply) {
+          const auto taken = step.take(reply);
+          taken ? take(*reply, records) : on_error(taken.error());
         }));
   }
 
@@ -293,6 +299,8 @@ void delete_range(Exchange& exchange) {
   if (!exchange.accepts(sort_keys) || !exchange.may(accounts::Role::write, asked.key)) return;
   const Clock& clock = exchange.context().loop.clock;
   const WallTime not_after = exchange.arrival() + stretched(limits::local_retry_time);
+  const SessionStep step(exchange.session(),
+                         session::Scope::of_range(exchange.bucket().id, asked.key));
   service::remove_range(
       exchange.context().requests, clock, {exchange.bucket(), exchange.epoch().replicas()},
       {.bucket = exchange.bucket().id,
@@ -303,10 +311,11 @@ void delete_range(Exchange& exchange) {
        .w = asked.quorums.w,
        .durability = asked.quorums.durability,
        .sloppy = asked.quorums.sloppy,
-       .not_after_ms = static_cast<std::uint64_t>(not_after.time_since_epoch().count())},
+       .not_after_ms = static_cast<std::uint64_t>(not_after.time_since_epoch().count()),
+       .session = step.demand()},
       clock.now() + limits::rest_page_time,
-      exchange.lifeline().guard([&exchange](const Result<wire::RemoveRangeReply>& reply) {
-        if (exchange.accepts(reply)) answer_removal(exchange, *reply);
+      exchange.lifeline().guard([&exchange, step](const Result<wire::RemoveRangeReply>& reply) {
+        if (exchange.accepts(step.take(reply))) answer_removal(exchange, *reply);
       }));
 }
 

@@ -178,6 +178,7 @@ Result<CopyPurges::Applied> CopyPurges::apply(const wire::PurgeApply& message, W
     ++(is_erased ? out.purged : out.trimmed);
   }
   counters_.purged_records += out.purged;
+  if (out.purged + out.trimmed > 0) held_.horizons().note_purge(copy, now);
   out.rests = rests_on(copy, store_.last());
   return out;
 }

@@ -290,6 +290,7 @@ Result<void> HeldCopies::empty_to_fill(replica::PartitionCopy& copy) {
 void HeldCopies::drop(PartitionId partition) {
   copies_.erase(partition);
   by_partition_[partition.value] = nullptr;
+  horizons().forget(partition);
   purges_.forget(partition);
   began_empty_.erase(partition);
 }

@@ -45,6 +45,7 @@ class HeldCopies {
   HeldCopies& operator=(const HeldCopies&) = delete;
 
   [[nodiscard]] RecordWriter& writer() { return writer_; }
+  [[nodiscard]] replica::Horizons& horizons() { return writer_.horizons(); }
 
   /// Applies a new epoch. The shard then holds the copies that the epoch assigns to it, and new
   /// copies get new actors. Requests with older configurations are refused from now on; fenced()

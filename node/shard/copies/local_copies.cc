@@ -29,7 +29,7 @@ Result<coordinator::LocalMinted> LocalCopies::mint(const wire::ReplicaScope& sco
       return std::unexpected(fits.error());
     }
   }
-  if (put.resolver == Resolver::merge) {
+  if (put.resolver == Resolver::merge || !put.seen.record.empty()) {
     if (auto taken = take_seen(copy, put); !taken) return std::unexpected(taken.error());
   }
   const auto request = mint_request(put, minted_keys_.sequence(put.key, copy.actor()));

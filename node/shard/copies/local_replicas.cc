@@ -1,6 +1,7 @@
 #include "node/shard/copies/local_replicas.h"
 
 #include "node/shard/copies/key_bucket.h"
+#include "ring/sites.h"
 
 namespace coterie {
 
@@ -18,6 +19,23 @@ void LocalReplicas::set_epoch(const std::shared_ptr<const Epoch>& epoch, NodeId 
                               ShardIndex shard, std::uint16_t shards) {
   held_.set_epoch(epoch, self, shard, shards);
   fallbacks_.set_epoch(epoch, self);
+  own_site_ = session::Holders::majority_in(site_in_ring(*epoch, self));
+}
+
+coordinator::SessionStanding LocalReplicas::standing(PartitionId partition, BytesView key,
+                                                     std::optional<Instant> session_at) {
+  replica::Horizons& horizons = held_.horizons();
+  if (session_at) horizons.want(*session_at);
+  coordinator::SessionStanding out{.epoch = held_.epoch().number().number,
+                                   .own_site = own_site_,
+                                   .lowest_horizon_ms = horizons.lowest_ms()};
+  if (const replica::PartitionCopy* copy = held_.copy(partition)) {
+    const replica::Horizons::Facts facts = horizons.facts(*copy, key);
+    out.horizon_ms = facts.horizon_ms;
+    out.is_everywhere = facts.is_everywhere;
+    out.purged_at = facts.purged_at;
+  }
+  return out;
 }
 
 void LocalReplicas::stop_serving(const std::string& why) {

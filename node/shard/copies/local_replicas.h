@@ -69,6 +69,8 @@ class LocalReplicas final : public coordinator::LocalReplica {
                                                          BytesView key) override {
     return held_.read_left(partition, key);
   }
+  [[nodiscard]] coordinator::SessionStanding standing(PartitionId partition, BytesView key,
+                                                      std::optional<Instant> session_at) override;
   [[nodiscard]] Result<Promised> promise(const wire::RegisterPrepare& message,
                                          coordinator::Tag tag) override {
     return registers_.promise(message, tag);
@@ -104,6 +106,7 @@ class LocalReplicas final : public coordinator::LocalReplica {
   CopyPurges purges_;
   transfer::RecordHints hints_;
   FallbackCopies fallbacks_;
+  session::Holders own_site_;
 };
 
 }  // namespace coterie

@@ -30,7 +30,9 @@ Result<LogPosition> RecordWriter::write(std::span<Write> writes,
                                         std::optional<WallTime> purge_due) {
   for (const Write& each : writes) {
     purge_schedule_.note_write(each, purge_due);
-    if (each.space == Space::records && each.value) dead_stretches_.on_write(each.key);
+    if (each.space != Space::records || !each.value) continue;
+    dead_stretches_.on_write(each.key);
+    horizons_.note_write(each.key);
   }
   const bool has_indexes = indexes_ != nullptr && !indexes_->is_idle();
   auto position = has_indexes ? append_with_entries(writes) : store_.append(writes);

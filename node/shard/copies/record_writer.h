@@ -10,6 +10,7 @@
 #include "base/instant.h"
 #include "node/feed/key_journal.h"
 #include "node/feed/note_logs.h"
+#include "node/replica/horizons.h"
 #include "node/shard/copies/dead_stretches.h"
 #include "node/shard/copies/purge_schedule.h"
 #include "storage/store.h"
@@ -46,6 +47,7 @@ class RecordWriter {
   /// Checks that the indexes can list the value of a client's put. Errors: too_large.
   [[nodiscard]] Result<void> check_value(BytesView key, BytesView value);
   [[nodiscard]] PurgeSchedule& purge_schedule() { return purge_schedule_; }
+  [[nodiscard]] replica::Horizons& horizons() { return horizons_; }
   [[nodiscard]] DeadStretches& dead_stretches() { return dead_stretches_; }
 
   /// Appends the writes as one atomic batch. No other function of a node appends to
@@ -66,6 +68,7 @@ class RecordWriter {
   Store& store_;
   PurgeSchedule purge_schedule_;
   DeadStretches dead_stretches_;
+  replica::Horizons horizons_;
   feed::NoteLogs* notes_ = nullptr;
   feed::KeyJournal* journal_ = nullptr;
   // The record, and then its notes. A member, so that replace() reuses the buffers.

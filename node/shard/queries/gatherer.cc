@@ -37,6 +37,7 @@ struct Gatherer::Gathering {
   Duration timeout;
   Bytes frame = {};
   TimerId hedge = {};
+  std::uint64_t horizon_ms = UINT64_MAX;
   Error why = {.code = ErrorCode::unavailable,
                .message = "their copies cannot be read at the moment"};
 
@@ -52,6 +53,7 @@ struct Gatherer::Gathering {
     auto page = body ? wire::decode<wire::IndexScanReply>(*body) : std::unexpected(body.error());
     if (!page) return on_failure(source, page.error());
     candidates.add(*page);
+    horizon_ms = std::min(horizon_ms, page->horizon_ms);
     coverage.on_answer(source, std::move(page->configurations));
   }
 };
@@ -86,6 +88,7 @@ Result<void> Gatherer::plan(Gathering& gathering, const Request& request) {
     coordinator::AskedRead asked;
     asked.set_r(is_planted("index one owner") ? wire::Quorum{1} : request.r, request.bucket,
                 owners);
+    asked.widen(coordinator::needed_for(request.breadth, owners.groups), owners);
     coordinator::ReadPlan read;
     read.plan(placement, owners, asked, no_load);
     readers.clear();
@@ -121,7 +124,7 @@ void Gatherer::gather(Request request, Done done) {
                                             .done = std::move(done),
                                             .timeout = request.timeout});
   if (auto planned = plan(*gathering, request); !planned) {
-    return gathering->done(std::unexpected(std::move(planned).error()));
+    return gathering->done(std::unexpected(std::move(planned).error()), 0);
   }
   // If a shard has more than this, its page ends early, and the query takes another round.
   const std::size_t part = std::size_t{scan.limit_records} * epoch.replicas() /
@@ -161,13 +164,13 @@ void Gatherer::go_on(const std::shared_ptr<Gathering>& gathering) {
   if (uncovered && coverage.is_waiting()) return;
   parts_.timers.cancel(gathering->hedge);
   Done done = std::exchange(gathering->done, nullptr);
-  if (!uncovered) return done(std::move(gathering->candidates));
+  if (!uncovered) return done(std::move(gathering->candidates), gathering->horizon_ms);
   Error why = std::move(gathering->why);
   if (retryable(why.code) && why.retry_after_ms == 0) {
     why.message = "too few owners of partition " + std::to_string(uncovered->value) +
                   " have answered the query: " + why.message;
   }
-  done(std::unexpected(std::move(why)));
+  done(std::unexpected(std::move(why)), 0);
 }
 
 }  // namespace coterie::queries

@@ -6,6 +6,7 @@
 
 #include "base/wire/messages_indexes.h"
 #include "node/common/ring_view.h"
+#include "node/coordinator/sessions/floors.h"
 #include "node/index/coverage.h"
 #include "node/peers/shard_calls.h"
 #include "node/service/placements.h"
@@ -35,10 +36,13 @@ class Gatherer {
     wire::Quorum r;
     BytesView partition_key;  ///< if not empty, only the owners of this key are asked
     Duration timeout;
+    coordinator::Breadth breadth = coordinator::Breadth::none;  ///< for a session, beside `r`
   };
-  using Done = std::move_only_function<void(Result<index::Candidates>)>;
+  /// `horizon_ms` is the lowest horizon of the shards that have answered a session's query.
+  using Done = std::move_only_function<void(Result<index::Candidates>, std::uint64_t horizon_ms)>;
 
   explicit Gatherer(Parts parts) : parts_(std::move(parts)) {}
+  [[nodiscard]] NodeId self() const { return parts_.self; }
   void set_view(std::shared_ptr<const RingView> view);
   /// `done` is called once, possibly during this call, unless this object is destroyed first.
   void gather(Request request, Done done);

@@ -10,6 +10,7 @@
 #include "base/wire/stretched.h"
 #include "node/index/query.h"
 #include "ring/indexes/definitions.h"
+#include "ring/sites.h"
 #include "storage/records/key.h"
 
 namespace coterie::queries {
@@ -54,6 +55,11 @@ struct Queries::Running {
   std::size_t next_key = 0;
   std::size_t gets = 0;  // in flight
   std::optional<Error> error = {};
+  // The rest is for a session.
+  Bytes demand = {};
+  std::optional<coordinator::Floors> floors = {};
+  coordinator::Breadth breadth = coordinator::Breadth::none;
+  session::Receipt receipt = {.horizon_ms = UINT64_MAX, .is_everywhere = true};
 };
 
 Queries::Queries(Parts parts)
@@ -114,6 +120,8 @@ Result<index::Query> Queries::admit(const wire::Find& find) {
 void Queries::find(const wire::Find& find, Duration timeout, Then then) {
   auto query = admit(find);
   if (!query) return then(std::unexpected(query.error()));
+  auto floors = coordinator::Floors::decode(find.session, {}, {});
+  if (!floors) return then(std::unexpected(floors.error()));
   const Instant now = clock_.now();
   // The answer needs some of the time to reach the client.
   const Duration time = std::min<Duration>(timeout, limits::request_deadline_most) * 9 / 10;
@@ -126,8 +134,32 @@ void Queries::find(const wire::Find& find, Duration timeout, Then then) {
                                                    .deadline = now + time,
                                                    .then = std::move(then),
                                                    .timeout = after(time, id, &Queries::time_out)});
+  if (floors->is_session()) {
+    Running& running = *running_[id];
+    running.demand = find.session;
+    running.floors = *std::move(floors);
+    // A later read of the session must not show a record that the query has shown as deleted.
+    running.breadth = coordinator::Breadth::own_site;
+  }
   gather(id);
   service_.settle();
+}
+
+/// Takes the entries of a round for a session. Returns false if more owners must be asked.
+bool Queries::meets_floors(Running& running, std::uint64_t horizon_ms) {
+  const coordinator::SessionStanding standing{
+      .epoch = epoch_->number().number,
+      .own_site = session::Holders::majority_in(site_in_ring(*epoch_, gatherer_.self())),
+      .horizon_ms = horizon_ms,
+      .lowest_horizon_ms = horizon_ms == UINT64_MAX ? 0 : horizon_ms};
+  running.floors->set_standing(standing);
+  const coordinator::Breadth needed = running.floors->breadth({.has_own_copy = true});
+  if (needed > running.breadth && !is_planted("query ignores floors")) {
+    running.breadth = needed;
+    return false;
+  }
+  running.receipt.add(receipt_of(standing, service_.now(), true));
+  return true;
 }
 
 /// Runs a step in an event of its own, unless the query has ended by then.
@@ -160,16 +192,22 @@ void Queries::gather(std::uint64_t id) {
                             .message = "the index " + index.name + " was dropped"});
   }
   service_.shares().work_for(running.bucket);
+  wire::IndexScan scan = running.query.scan();
+  scan.for_session = running.floors.has_value();
   gatherer_.gather(
       {.bucket = *bucket,
-       .scan = running.query.scan(),
+       .scan = std::move(scan),
        .r = running.r,
        .partition_key = running.partition_key,
-       .timeout = std::min<Duration>(stretched(limits::query_try_time), running.deadline - now)},
-      [this, id](Result<index::Candidates> found) { on_gathered(id, std::move(found)); });
+       .timeout = std::min<Duration>(stretched(limits::query_try_time), running.deadline - now),
+       .breadth = running.breadth},
+      [this, id](Result<index::Candidates> found, std::uint64_t horizon_ms) {
+        on_gathered(id, std::move(found), horizon_ms);
+      });
 }
 
-void Queries::on_gathered(std::uint64_t id, Result<index::Candidates> candidates) {
+void Queries::on_gathered(std::uint64_t id, Result<index::Candidates> candidates,
+                          std::uint64_t horizon_ms) {
   if (!running_.contains(id)) return;
   Running& running = *running_.at(id);
   if (!candidates) {
@@ -179,9 +217,16 @@ void Queries::on_gathered(std::uint64_t id, Result<index::Candidates> candidates
     const Instant now = clock_.now();
     const Duration pause = std::max<Duration>(limits::query_retry_pause, now - running.began);
     if (!retryable(candidates.error().code) || now + pause >= until) {
-      return finish(id, std::move(candidates).error());
+      Error& error = candidates.error();
+      if (running.floors && error.code == ErrorCode::unavailable && error.retry_after_ms == 0)
+        error.message = coordinator::Floors::why(running.breadth) + "; " + error.message;
+      return finish(id, std::move(error));
     }
     after(pause, id, &Queries::gather);
+    return;
+  }
+  if (running.floors && !meets_floors(running, horizon_ms)) {
+    after({}, id, &Queries::gather);
     return;
   }
   auto keys = running.query.choose(*std::move(candidates));
@@ -204,7 +249,8 @@ void Queries::get_records(std::uint64_t id) {
         {.key = {key.bucket, key.partition_key, key.sort_key},
          .r = is_planted("index weak get") ? wire::Quorum{1} : running.r,
          // A fallback may not know that the record exists.
-         .sloppy = wire::Sloppy::no},
+         .sloppy = wire::Sloppy::no,
+         .session = running.demand},
         lifeline_.guard([this, id, place](const auto& reply) { on_record(id, place, reply); }));
   }
   if (running.gets > 0) return;
@@ -219,8 +265,13 @@ void Queries::on_record(std::uint64_t id, std::size_t place, const Result<wire::
   if (found == running_.end()) return;
   Running& running = *found->second;
   --running.gets;
-  if (reply) running.query.on_record(running.keys[place], *reply, reader_);
-  if (!reply && !running.error) running.error = reply.error();
+  std::optional<Error> error = reply ? std::nullopt : std::optional(reply.error());
+  if (reply && running.floors) {
+    const auto receipt = session::decode_receipt(reply->receipt);
+    receipt ? running.receipt.add(*receipt) : void(error = receipt.error());
+  }
+  if (!error) running.query.on_record(running.keys[place], *reply, reader_);
+  if (!running.error) running.error = std::move(error);
   get_records(id);
 }
 
@@ -230,7 +281,13 @@ void Queries::finish(std::uint64_t id, std::optional<Error> error) {
   timers_.cancel(running.timeout);
   running.query.abandon_round();
   if (error && !running.query.has_advanced()) return running.then(std::unexpected(*error));
-  running.then(running.query.page());
+  wire::FindReply page = running.query.page();
+  // A query that is complete from its start has asked nobody.
+  if (running.receipt.is_everywhere)
+    running.receipt = {.is_everywhere = true, .floor = {.time_ms = session::unknown_time}};
+  const Bytes receipt = running.floors ? encode(running.receipt) : Bytes();
+  page.receipt = receipt;
+  running.then(page);
 }
 
 }  // namespace coterie::queries

@@ -1,5 +1,6 @@
 #include "node/shard/queries/shard_indexes.h"
 
+#include <algorithm>
 #include <chrono>
 #include <string>
 #include <utility>
@@ -78,10 +79,22 @@ void ShardIndexes::take_step() {
   if (is_stepping_) stepping_.set(parts_.clock.now() + pause);
 }
 
+std::uint64_t ShardIndexes::lowest_horizon_ms() {
+  replica::Horizons& horizons = parts_.held.horizons();
+  horizons.want(parts_.clock.now());
+  std::uint64_t lowest = UINT64_MAX;
+  for (PartitionId at; at.value < parts_.held.epoch().partitions(); ++at.value) {
+    const replica::PartitionCopy* copy = parts_.held.copy(at);
+    if (copy != nullptr) lowest = std::min(lowest, horizons.facts(*copy, {}).horizon_ms);
+  }
+  return lowest;
+}
+
 Result<void> ShardIndexes::read(const wire::IndexScan& scan, index::KeptIndex::Page& out) {
   auto done = parts_.held.check_serving();
   if (done) done = indexes_.read(scan, out);
   if (!done) return done;
+  if (scan.for_session) out.reply.horizon_ms = lowest_horizon_ms();
   const Epoch& epoch = parts_.held.epoch();
   const Bucket* bucket = epoch.bucket(scan.bucket);
   const Durability durability = bucket == nullptr ? Durability::interval : bucket->durability;

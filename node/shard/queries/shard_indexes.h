@@ -43,6 +43,7 @@ class ShardIndexes {
   [[nodiscard]] Result<void> read(const wire::IndexScan& scan, index::KeptIndex::Page& out);
 
  private:
+  [[nodiscard]] std::uint64_t lowest_horizon_ms();
   void wake();
   void fetch();
   void take_step();

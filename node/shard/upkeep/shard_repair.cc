@@ -14,6 +14,11 @@ const replica::PartitionCopy* ShardCopies::copy(PartitionId partition) const {
   return held_.copy(partition);
 }
 
+std::uint64_t ShardCopies::agreed_ms() const {
+  if (clock_ == nullptr || !clock_->is_agreed()) return 0;
+  return static_cast<std::uint64_t>(clock_->wall_now().time_since_epoch().count());
+}
+
 Resolver ShardCopies::resolver_of(BytesView key) const {
   return coterie::resolver_of(held_.epoch(), key);
 }
@@ -175,6 +180,7 @@ ShardRepair::ShardRepair(const Environment& environment, const Options& options,
               .should_yield = environment.should_yield,
               .waiting = [this] { return anti_entropy_.damaged_waiting(); }},
              {.shard = options.shard, .schedule = options.scrub, .salt = options.self.low}) {
+  copies_.set_clock(environment.clock);
   held_.set_damage_handler(
       [this](PartitionId partition, BytesView key) { anti_entropy_.on_damaged(partition, key); });
 }

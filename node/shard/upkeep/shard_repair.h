@@ -9,6 +9,7 @@
 
 #include "base/env/clock.h"
 #include "base/env/timers.h"
+#include "node/common/clamped_clock.h"
 #include "node/common/ring_view.h"
 #include "node/peers/peer_calls.h"
 #include "node/shard/copies/local_copies.h"
@@ -25,9 +26,12 @@ class ShardCopies final : public transfer::RepairedCopies {
   using Settle = std::function<void(PartitionId, BytesView key)>;
   ShardCopies(HeldCopies& held, LocalCopies& copies, Store& store, Settle settle = {})
       : held_(held), copies_(copies), store_(store), settle_(std::move(settle)) {}
+  void set_clock(const ClampedClock& clock) { clock_ = &clock; }
   void set_partitions(std::uint32_t partitions) { partitions_ = partitions; }
 
   [[nodiscard]] const replica::PartitionCopy* copy(PartitionId partition) const override;
+  [[nodiscard]] replica::Horizons* horizons() override { return &held_.horizons(); }
+  [[nodiscard]] std::uint64_t agreed_ms() const override;
   [[nodiscard]] std::uint32_t partitions() const override { return partitions_; }
   [[nodiscard]] Resolver resolver_of(BytesView key) const override;
   [[nodiscard]] Result<void> keep(PartitionId partition, Generation generation, BytesView key,
@@ -43,6 +47,7 @@ class ShardCopies final : public transfer::RepairedCopies {
   LocalCopies& copies_;
   Store& store_;
   Settle settle_;
+  const ClampedClock* clock_ = nullptr;
   std::uint32_t partitions_ = 0;
 };
 
@@ -85,7 +90,7 @@ class PeerOwners final : public transfer::OtherOwners {
 class ShardRepair {
  public:
   struct Environment {
-    const Clock& clock;
+    const ClampedClock& clock;
     Timers& timers;
     Store& store;
     HeldCopies& held;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "base/session/limits.h"
 #include "base/wire/site_limits.h"
 #include "node/replica/catch_up.h"
 #include "node/transfer/yielding.h"
@@ -69,6 +70,13 @@ AntiEntropy::AntiEntropy(const Environment& environment, const Options& options,
   // Load the times at which each partition's copies were last known to be equal. An error can be
   // ignored, because the next comparisons set these times again.
   (void)verified_.load();
+  if (replica::Horizons* horizons = env_.copies.horizons()) {
+    horizons->set_demand_handler([this] { alarm_.set(env_.clock.now()); });
+  }
+}
+
+AntiEntropy::~AntiEntropy() {
+  if (replica::Horizons* horizons = env_.copies.horizons()) horizons->set_demand_handler({});
 }
 
 void AntiEntropy::on_view(std::shared_ptr<const Epoch> epoch, const std::vector<NodeId>& alive) {
@@ -76,12 +84,16 @@ void AntiEntropy::on_view(std::shared_ptr<const Epoch> epoch, const std::vector<
   if (epoch_ != epoch) {
     const auto before = std::exchange(epoch_, std::move(epoch));
     find_unchecked(before == nullptr, now);
-    for (auto& [node, peer] : peers_) peer.shared.clear();
+    for (auto& [node, peer] : peers_) {
+      peer.shared.clear();
+      peer.stable.clear();
+    }
     for (const auto partition : epoch_->partitions_held_by(options_.self)) {
       if (env_.copies.copy(partition) == nullptr) continue;
       for (const auto other : other_owners(partition)) {
         auto& peer = peers_[other];
         if (options_.self < other) peer.shared.push_back(partition);
+        if (epoch_->stage(partition) == Stage::stable) peer.stable.push_back(partition);
       }
     }
     // A refill also begins again if an owner has been removed. It may have waited only for that
@@ -101,7 +113,7 @@ void AntiEntropy::on_view(std::shared_ptr<const Epoch> epoch, const std::vector<
     const bool was_alive =
         std::exchange(peer.is_alive, std::ranges::find(alive, node) != alive.end());
     if (was_alive || !peer.is_alive) continue;
-    peer.marks_rest = {};
+    peer.marks_rest = peer.horizon_due = {};
     peer.alive_since = now;
     const bool is_far = are_apart(*epoch_, options_.self, node);
     // A node that is often suspected must not put its comparison off for ever.
@@ -298,6 +310,7 @@ Instant AntiEntropy::next_due() const {
   due = std::min(due, unchecked_.due());
   for (const auto& [node, peer] : peers_) {
     if (peer.is_alive && !peer.shared.empty()) due = std::min(due, peer.due);
+    due = std::min(due, horizon_due(node, peer));
   }
   return due;
 }
@@ -313,6 +326,7 @@ bool AntiEntropy::begin_job(Instant now) {
       jobs_.empty() || (was_marked_ && jobs_.front().reason == RepairReason::marked);
   auto job = is_turn ? scheduled_job(now) : std::nullopt;
   if (!job && is_turn) job = checking_job(now);
+  if (!job && is_turn) job = horizon_job(now);
   if (!job) {
     if (jobs_.empty()) return false;
     job = std::move(jobs_.front());
@@ -417,6 +431,40 @@ std::optional<AntiEntropy::Job> AntiEntropy::checking_job(Instant now) {
              .bucket = {}};
 }
 
+/// Returns when the next comparison with the peer is due for the sake of sessions.
+Instant AntiEntropy::horizon_due(NodeId node, const Peer& peer) const {
+  const replica::Horizons* horizons = env_.copies.horizons();
+  if (horizons == nullptr || !peer.is_alive || peer.stable.empty() ||
+      !horizons->is_wanted(env_.clock.now())) {
+    return Instant::max();
+  }
+  // After a cut, hints go first, so that records do not cross the link twice.
+  const bool waits_for_hints = unchecked_.has_backlog() && are_apart(*epoch_, options_.self, node);
+  return std::max(peer.horizon_due,
+                  waits_for_hints ? peer.alive_since + limits::far_comparison_delay : Instant());
+}
+
+std::optional<AntiEntropy::Job> AntiEntropy::horizon_job(Instant now) {
+  if (!options_.schedule.enabled || is_paused_) return std::nullopt;
+  const auto due = [this](const auto& peer) { return horizon_due(peer.first, peer.second); };
+  const auto next = std::ranges::min_element(peers_, {}, due);
+  if (next == peers_.end() || due(*next) > now) return std::nullopt;
+  return Job{.reason = RepairReason::sessions,
+             .other = next->first,
+             .partitions = next->second.stable,
+             .bucket = {}};
+}
+
+replica::Horizons::Round AntiEntropy::begin_horizon_round(const Job& job) {
+  replica::Horizons* horizons = env_.copies.horizons();
+  if (horizons == nullptr) return {};
+  std::vector<const replica::PartitionCopy*> copies;
+  for (const PartitionId partition : job.partitions) {
+    if (const auto* copy = env_.copies.copy(partition)) copies.push_back(copy);
+  }
+  return {.number = horizons->begin_round(copies), .time_ms = env_.copies.agreed_ms()};
+}
+
 bool AntiEntropy::is_in_window() const {
   const auto& schedule = options_.schedule;
   if (schedule.from_hour == schedule.to_hour) return true;
@@ -437,17 +485,24 @@ Duration AntiEntropy::jittered(Duration interval) {
 
 void AntiEntropy::start_round(Job job, Instant now) {
   const bool is_refill = job.reason == RepairReason::refilling;
+  Duration pause = is_refill ? Duration::zero() : options_.schedule.pause;
+  if (job.reason == RepairReason::sessions)
+    pause = std::min<Duration>(pause, limits::horizon_key_pause);
+  const replica::Horizons::Round horizon = begin_horizon_round(job);
   const RepairRound::Options options{
       .repair = {.changes = job.action == RepairAction::repair,
                  .pushes = !is_refill,
                  // Pause before rechecking a key that differs, so that writes in flight can arrive.
                  // Refilling a copy that may be missing data needs no pause: it only fetches
                  // records, and an unnecessary fetch is harmless.
-                 .pause = is_refill ? Duration::zero() : options_.schedule.pause},
+                 .pause = pause},
       .bucket = job.bucket,
       .salt = random_.next()};
-  running_.emplace(Running{
-      .job = std::move(job), .began = now, .began_wall = env_.clock.wall_now(), .epoch = epoch_});
+  running_.emplace(Running{.job = std::move(job),
+                           .began = now,
+                           .began_wall = env_.clock.wall_now(),
+                           .epoch = epoch_,
+                           .horizon = horizon});
   running_->round = std::make_unique<RepairRound>(
       Comparison::Environment{.store = env_.store, .copies = env_.copies, .others = env_.others},
       running_->job.other, running_->job.partitions, options,
@@ -467,6 +522,11 @@ void AntiEntropy::finish_job(Instant now) {
   }
   if (peer != peers_.end() && running_->job.reason == RepairReason::marked) {
     peer->second.marks_rest = now + std::clamp(now - running_->began, marks_pause, failed_retry);
+  }
+  if (peer != peers_.end() && running_->job.reason == RepairReason::sessions) {
+    peer->second.horizon_due =
+        now + std::clamp<Duration>(2 * (now - running_->began), limits::horizon_rest_least,
+                                   limits::horizon_rest_most);
   }
   if (running_->job.reason == RepairReason::unchecked &&
       running_->made_equal < running_->job.partitions.size()) {
@@ -494,6 +554,12 @@ void AntiEntropy::on_partition(const RoundResult& result) {
   unchecked_.note_equal(result.partition, job.other, running.began, env_.clock.now());
   if (unchecked_.size() == 0) store_loss(false);
   if (env_.made_equal) env_.made_equal(result.partition, job.other, running.began);
+  replica::Horizons* horizons = env_.copies.horizons();
+  if (horizons != nullptr && epoch_->stage(result.partition) == Stage::stable) {
+    replica::Horizons::Round round = running.horizon;
+    round.time_ms = std::min(round.time_ms, result.their_clock_ms);
+    horizons->note_equal(*copy, job.other, round, other_owners(result.partition));
+  }
   if (result.pulled > 0) spread(result);
   const auto* tree = env_.store.tree(result.partition);
   verified_.note({.partition = result.partition,
@@ -608,6 +674,8 @@ const char* name(RepairReason reason) {
       return "command";
     case RepairReason::unchecked:
       return "unchecked";
+    case RepairReason::sessions:
+      return "sessions";
   }
   return "?";
 }

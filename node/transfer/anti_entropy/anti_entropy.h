@@ -33,7 +33,8 @@ namespace coterie::transfer {
 /// In each pair of owners, the one with the lower node id starts the comparison. It does so
 /// periodically, and also soon after it has started or the other owner has come back. Copies that
 /// may lack data, and records with a bad checksum, are repaired from the other owners even if
-/// periodic comparisons are disabled.
+/// periodic comparisons are disabled. While sessions use this shard, it compares its copies with
+/// all other owners about once a second, which moves their horizons (replica::Horizons).
 ///
 /// A comparison with one other owner is called a round. One round runs at a time, with only a few
 /// requests in flight. Its network traffic and CPU time are throttled, and it pauses while client
@@ -67,6 +68,7 @@ class AntiEntropy {
   AntiEntropy(const Environment& environment, const Options& options, Random random);
   AntiEntropy(const AntiEntropy&) = delete;
   AntiEntropy& operator=(const AntiEntropy&) = delete;
+  ~AntiEntropy();
 
   /// Updates the peers with which this shard compares its copies. Call this when the ring has
   /// changed, or when nodes have died or come back. `alive` lists the live nodes. The shard's
@@ -126,6 +128,7 @@ class AntiEntropy {
     Instant began;
     WallTime began_wall;
     std::shared_ptr<const Epoch> epoch;  // the epoch in which the round began
+    replica::Horizons::Round horizon;
     std::size_t done = 0;
     std::size_t made_equal = 0;
     bool has_failed = false;
@@ -141,6 +144,8 @@ class AntiEntropy {
     /// Copies that are marked for repair are not compared with this peer again before this time.
     /// The pause is as long as the last such comparison took, but between 2 and 30 seconds.
     Instant marks_rest;
+    std::vector<PartitionId> stable;  // all common partitions that are not changing owners
+    Instant horizon_due;
   };
   struct MarkTimes {
     Instant due = Instant::max();
@@ -170,6 +175,9 @@ class AntiEntropy {
   void add_marked(Instant now);
   std::optional<Job> scheduled_job(Instant now);
   std::optional<Job> checking_job(Instant now);
+  std::optional<Job> horizon_job(Instant now);
+  [[nodiscard]] Instant horizon_due(NodeId node, const Peer& peer) const;
+  [[nodiscard]] replica::Horizons::Round begin_horizon_round(const Job& job);
   void start_round(Job job, Instant now);
   void finish_job(Instant now);
   void on_partition(const RoundResult& result);

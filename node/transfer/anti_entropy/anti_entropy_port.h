@@ -9,6 +9,7 @@
 #include "base/ids.h"
 #include "base/policy.h"
 #include "base/wire/messages.h"
+#include "node/replica/horizons.h"
 #include "node/replica/partition_copy.h"
 
 namespace coterie::transfer {
@@ -30,6 +31,10 @@ class RepairedCopies {
             .configuration = own->configuration(),
             .generation = own->generation()};
   }
+  /// Returns null if the copies serve no sessions.
+  [[nodiscard]] virtual replica::Horizons* horizons() { return nullptr; }
+  /// Returns the time with which this shard stamps the floors of sessions, or 0 if it stamps none.
+  [[nodiscard]] virtual std::uint64_t agreed_ms() const { return 0; }
   /// Returns the number of partitions of the ring.
   [[nodiscard]] virtual std::uint32_t partitions() const = 0;
   [[nodiscard]] virtual Resolver resolver_of(BytesView key) const = 0;

@@ -49,6 +49,7 @@ enum class RepairReason : std::uint8_t {
   refilling,  ///< this node's copy may lack data
   command,
   unchecked,  ///< it is unknown whether another site has the writes of this one
+  sessions,   ///< sessions wait for the horizons to move
 };
 [[nodiscard]] const char* name(RepairReason reason);
 

@@ -121,6 +121,7 @@ void Comparison::ask_roots() {
 }
 
 void Comparison::take(const wire::TreeRootsReply& reply) {
+  their_clock_ms_ = reply.clock_ms;
   for (const auto& difference : reply.differing) {
     open_difference(difference, is_unsure(reply.states[difference.place]));
   }
@@ -343,7 +344,8 @@ void Comparison::finish(PartitionId partition, Result<void> outcome) {
   end(partition, {.outcome = open->second.outcome, .is_unsure = open->second.is_unsure});
 }
 
-void Comparison::end(PartitionId partition, const Compared& compared) {
+void Comparison::end(PartitionId partition, Compared compared) {
+  compared.their_clock_ms = their_clock_ms_;
   open_.erase(partition);
   events_.compared(partition, compared);
 }

@@ -25,6 +25,7 @@ struct Compared {
   bool is_equal = false;
   /// True if the other owner's copy may be missing acknowledged writes.
   bool is_unsure = false;
+  std::uint64_t their_clock_ms = 0;  ///< see wire::TreeRootsReply
 };
 
 /// Finds the keys whose records differ between this node and one other owner, for a set of
@@ -111,7 +112,7 @@ class Comparison {
   /// Counts one request for `partition` as completed, and keeps the first error. If it was the
   /// partition's last request, reports the result of the partition's comparison.
   void finish(PartitionId partition, Result<void> outcome = {});
-  void end(PartitionId partition, const Compared& compared);
+  void end(PartitionId partition, Compared compared);
 
   Environment env_;
   NodeId other_;
@@ -119,6 +120,7 @@ class Comparison {
   std::uint64_t salt_;
   Events events_;
   bool has_asked_roots_ = false;
+  std::uint64_t their_clock_ms_ = 0;
   // True once 16-bit record hashes gave no clear result for some key range. Later requests then use
   // 32-bit hashes.
   bool is_wide_ = false;

@@ -92,6 +92,7 @@ KeyRange ComparisonAnswers::range_of(PartitionId partition, BytesView from, Byte
 
 Result<Bytes> ComparisonAnswers::answer(const wire::TreeRoots& message, const wire::Envelope& to) {
   wire::TreeRootsReply reply;
+  reply.clock_ms = copies_.agreed_ms();
   for (std::size_t i = 0; i < message.roots.size(); ++i) {
     const auto& root = message.roots[i];
     const auto copy = copy_of({.partition = root.partition, .configuration = root.configuration});

@@ -88,6 +88,7 @@ void RepairRound::on_compared(PartitionId partition, const Compared& compared) {
   open.result.outcome = compared.outcome;
   open.result.is_equal = compared.is_equal;
   open.result.is_unsure = compared.is_unsure;
+  open.result.their_clock_ms = compared.their_clock_ms;
   if (!compared.outcome && compared.outcome.error().code == ErrorCode::unavailable) {
     is_unreachable_ = true;
   }

@@ -22,6 +22,7 @@ struct RoundResult {
   bool is_unsure = false;  ///< the other copy may lack data
   std::uint64_t repaired = 0;
   std::uint64_t pulled = 0;  ///< the number of keys that were outdated here and are now repaired
+  std::uint64_t their_clock_ms = 0;  ///< see wire::TreeRootsReply
 };
 
 /// Compares this node's copies of some partitions with those of one other owner, and repairs what

@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::array feature_names = {"records", "registers", "overwrites", "transactions", "files",
                                       "feeds",   "backups",   "merging",    "autopilot",    "large",
-                                      "disks",   "ranges",    "indexes"};
+                                      "disks",   "ranges",    "indexes",    "sessions"};
 
 /// Simulated disks are in memory, and a log fills each new segment with zeros.
 constexpr std::size_t small_segment_bytes = 1U << 20;
@@ -235,6 +235,7 @@ Recipe mixed_recipe(std::uint64_t seed) {
     recipe.features.insert(Feature::ranges);
   }
   if (may_have && Random(seed ^ 0x696e6478).chance(0.5)) recipe.features.insert(Feature::indexes);
+  if (may_have && Random(seed ^ 0x73657373).chance(0.5)) recipe.features.insert(Feature::sessions);
   return recipe;
 }
 
@@ -392,6 +393,24 @@ Recipe indexes_recipe(std::uint64_t seed) {
   }
   if (random.chance(0.5)) recipe.storm.change_chance = 0.25;
   if (seed % 4 == 2) allow_damage(recipe);
+  add_episodes(recipe, Episode::storm, 1);
+  return recipe;
+}
+
+Recipe sessions_recipe(std::uint64_t seed) {
+  Random random(seed ^ 0x73657373);
+  Recipe recipe = one_site(random, seed);
+  recipe.features = {Feature::sessions};
+  recipe.episodes = {Episode::calm, Episode::stall, Episode::stall};
+  recipe.storm.seconds = 20;
+  // Without hints, an owner stays behind until a comparison has reached it.
+  if (random.chance(0.5)) recipe.cluster.hints.hints = 0;
+  if (seed % 4 == 0) {
+    mix_sites(recipe, random);
+    return recipe;
+  }
+  recipe.cluster.sloppy = recipe.cluster.nodes > 3 && random.chance(0.3);
+  if (random.chance(0.5)) recipe.storm.change_chance = 0.25;
   add_episodes(recipe, Episode::storm, 1);
   return recipe;
 }

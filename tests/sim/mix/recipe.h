@@ -23,10 +23,11 @@ enum class Feature : std::uint8_t {
   backups,  // only in backups_recipe(): other oracles do not allow for the pause of a snapshot
   merging,  // counters, sets and maps
   autopilot,
-  large,    // changes that store their pages before they commit
-  disks,    // bad disks and wrong clocks, and the truth of status and guards
-  ranges,   // scans and deletes of ranges
-  indexes,  // queries, while indexes come and go
+  large,     // changes that store their pages before they commit
+  disks,     // bad disks and wrong clocks, and the truth of status and guards
+  ranges,    // scans and deletes of ranges
+  indexes,   // queries, while indexes come and go
+  sessions,  // reads with R = 1 that must not go backwards
 };
 
 /// What happens to the cluster while the clients work.
@@ -137,6 +138,7 @@ struct Recipe {
 /// In every second seed, the shards are so busy that buckets wait for their shares.
 [[nodiscard]] Recipe ranges_recipe(std::uint64_t seed);
 [[nodiscard]] Recipe indexes_recipe(std::uint64_t seed);
+[[nodiscard]] Recipe sessions_recipe(std::uint64_t seed);
 [[nodiscard]] Recipe autopilot_recipe(std::uint64_t seed);
 [[nodiscard]] Recipe disks_recipe(std::uint64_t seed);
 /// While the readers are stopped, a node leaves or notes are dropped. Another node then dies for

@@ -20,6 +20,7 @@
 #include "tests/sim/ports/overwrites.h"
 #include "tests/sim/ports/transactions.h"
 #include "tests/sim/ranges/activity.h"
+#include "tests/sim/sessions/activity.h"
 #include "tests/sim/sites/episodes.h"
 
 namespace coterie::sim {
@@ -96,6 +97,8 @@ class MixRun {
         return make_ranges(scene_);
       case Feature::indexes:
         return make_indexes(scene_);
+      case Feature::sessions:
+        return make_sessions(scene_);
       case Feature::autopilot: {
         auto activity = std::make_unique<AutopilotActivity>(scene_);
         autopilot_ = activity.get();

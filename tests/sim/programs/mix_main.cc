@@ -110,6 +110,13 @@ constexpr Floor indexes_floors[] = {
     {"indexes created", 28},
     {"indexes dropped", 3},
 };
+constexpr Floor sessions_floors[] = {
+    {"reads of sessions judged", 10000},
+    {"ranges of sessions", 200},
+    {"queries of sessions", 200},
+    {"full tokens of sessions", 10},
+    {"runs in which sessions got cheap again", 4},
+};
 constexpr Floor autopilot_floors[] = {
     {"autopilot: join", 3},    {"autopilot: replace", 3},        {"autopilot: recover", 1},
     {"autopilot: reorder", 3}, {"removed nodes that return", 2}, {"runs with a dry run", 1},
@@ -143,6 +150,7 @@ constexpr Focus focuses[] = {
     {"merging", merging_recipe, merging_floors, 16},
     {"ranges", ranges_recipe, ranges_floors, 8},
     {"indexes", indexes_recipe, indexes_floors, 8},
+    {"sessions", sessions_recipe, sessions_floors, 8},
     {"autopilot", autopilot_recipe, autopilot_floors, 11},
     {"disks", disks_recipe, disks_floors, 20},
     {"lost-notes", lost_notes_recipe, lost_notes_floors, 2},
@@ -150,7 +158,7 @@ constexpr Focus focuses[] = {
 
 constexpr const char* mix_usage =
     "--focus NAME: all (the default), files, feed, sites, ports, backups, merging, autopilot,\n"
-    "  large, ranges, indexes, disks or lost-notes\n"
+    "  large, ranges, indexes, sessions, disks or lost-notes\n"
     "--minutes M: run fresh seeds, or those from --first on, for this time; go on after a crash\n"
     "--jobs J: with --minutes, how many seeds run at once\n";
 

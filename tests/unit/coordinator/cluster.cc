@@ -214,6 +214,8 @@ void Node::reply(ClientHandle client, const wire::PutReply& reply) {
   answer.context = reply.context;
   answer.siblings = reply.siblings;
   answer.result = reply.outcomes;
+  answer.receipt = reply.receipt;
+  answer.version = reply.version;
   answer.is_weak = reply.weak;
   answer.stand_ins = reply.stand_ins;
   answer.evidence = reply.evidence;
@@ -223,6 +225,7 @@ void Node::reply(ClientHandle client, const wire::GetReply& reply) {
   ClientAnswer& answer = cluster_.answers[client.value];
   ++answer.times;
   answer.context = reply.context;
+  answer.receipt = reply.receipt;
   for (const wire::SiblingView& sibling : reply.siblings) {
     answer.values.push_back(Bytes(sibling.value));
   }
@@ -440,7 +443,8 @@ std::uint64_t Cluster::put(std::size_t at, BytesView key, BytesView value,
                               .time_to_live_ms = options.time_to_live_ms,
                               .want_evidence = options.want_evidence,
                               .is_change = options.is_change,
-                              .is_retry = options.is_retry},
+                              .is_retry = options.is_retry,
+                              .session = options.session},
                     now);
   });
 }
@@ -448,7 +452,11 @@ std::uint64_t Cluster::put(std::size_t at, BytesView key, BytesView value,
 std::uint64_t Cluster::get(std::size_t at, BytesView key, const GetOptions& options) {
   return request(at, options.deadline, [&](auto& coordinator, const auto& request) {
     coordinator.get(request, key,
-                    wire::Get{.r = {options.r}, .want_evidence = options.want_evidence}, now);
+                    wire::Get{.r = {options.r},
+                              .want_evidence = options.want_evidence,
+                              .session = options.session,
+                              .at_least = options.at_least},
+                    now);
   });
 }
 

@@ -114,6 +114,8 @@ struct ClientAnswer {
   Bytes cursor;
   std::uint64_t revision = 0;
   Bytes result;  // of an apply, or the outcomes of a change
+  Bytes receipt;
+  Bytes version;
 
   [[nodiscard]] bool is_ok() const { return times > 0 && !error; }
   [[nodiscard]] std::optional<ErrorCode> code() const {
@@ -244,6 +246,7 @@ struct PutOptions {
   Duration deadline = std::chrono::seconds(1);
   bool is_change = false;
   bool is_retry = false;
+  BytesView session = {};
 };
 
 struct ApplyOptions {
@@ -258,6 +261,8 @@ struct GetOptions {
   std::uint8_t r = 0;
   bool want_evidence = false;
   Duration deadline = std::chrono::seconds(1);
+  BytesView session = {};
+  BytesView at_least = {};
 };
 
 class Cluster {

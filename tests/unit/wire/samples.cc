@@ -275,6 +275,27 @@ void add_indexes(std::vector<SampleFrame>& out) {
   out.push_back({"index_scan_reply", encode(found, envelope)});
 }
 
+void add_sessions(std::vector<SampleFrame>& out) {
+  const BucketId bucket{3};
+  const auto add = [&out](const char* name, const auto& message) {
+    out.push_back({name, encode(message, envelope)});
+  };
+  add("get_in_session", Get{.key = {bucket, "key", {}}, .session = "floors", .at_least = "seen"});
+  add("get_reply_in_session", GetReply{.receipt = "floor"});
+  add("put_in_session", Put{.id = {1, 2}, .key = {bucket, "key", {}}, .session = "floors"});
+  add("put_reply_in_session", PutReply{.receipt = "floor", .version = "named"});
+  add("scan_in_session", Scan{.bucket = bucket, .session = "floors"});
+  add("scan_reply_in_session", ScanReply{.receipt = "floor"});
+  add("remove_range_in_session",
+      RemoveRange{.bucket = bucket, .partition_key = "key", .session = "floors"});
+  add("remove_range_reply_in_session", RemoveRangeReply{.receipt = "floor"});
+  add("find_in_session", Find{.bucket = bucket, .index = "by_tag", .session = "floors"});
+  add("find_reply_in_session", FindReply{.receipt = "floor"});
+  add("index_scan_in_session", IndexScan{.bucket = bucket, .for_session = true});
+  add("index_scan_reply_in_session", IndexScanReply{.horizon_ms = 9});
+  add("tree_roots_reply_with_clock", TreeRootsReply{.states = {TreeState::equal}, .clock_ms = 9});
+}
+
 void add_log_ins(std::vector<SampleFrame>& out) {
   out.push_back({"log_in", encode(LogIn{.user = "shop", .password = "a sample"}, envelope)});
   out.push_back({"log_in_reply", encode(LogInReply{}, envelope)});
@@ -616,6 +637,7 @@ std::vector<SampleFrame> sample_frames() {
   add_autopilot(out);
   add_gossip(out);
   add_epochs(out);
+  add_sessions(out);
   return out;
 }
 

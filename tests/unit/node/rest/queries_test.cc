@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/index_limits.h"
+#include "base/text/base64.h"
 #include "node/rest/formats/answers.h"
 #include "node/rest/formats/requests.h"
 #include "node/rest/formats/texts.h"
@@ -67,7 +68,7 @@ TEST_CASE("a query gets all parameters, and the longest cursor") {
   UrlQuery url = read_url(
       "value=a&from=b&to=c&prefix=d&key=k&descending=true&only=keys&limit=7&r=2"
       "&cursor=" +
-      cursor_text(cursor));
+      to_url_base64(cursor));
   url.asked.index = "by_town";
   const wire::Find find = find_of(BucketId{9}, url.values.value(), url.asked);
   CHECK(find.bucket.value == 9);

@@ -7,11 +7,12 @@
 
 namespace coterie::coordinator {
 
-/// Runs the writes to merging buckets. Each first reads the key, so that it removes, checks and
-/// counts what earlier writes have left on other owners. Then it goes on as an ordinary put.
-class MergingPuts final : public Gets::Follower {
+/// Runs the writes that first read their key, and then go on as ordinary puts. In a merging bucket,
+/// a write must remove, check and count what earlier writes have left on other owners. Under last
+/// write wins, a session's write must get a timestamp above all that the session has seen.
+class ReadingPuts final : public Gets::Follower {
  public:
-  MergingPuts(Parts& parts, Puts& puts, Gets& gets) : parts_(parts), puts_(puts), gets_(gets) {}
+  ReadingPuts(Parts& parts, Puts& puts, Gets& gets) : parts_(parts), puts_(puts), gets_(gets) {}
 
   void start(const Puts::Start& start, const Now& now);
   void on_read(std::uint64_t id, const SeenRecord& seen, const Now& now) override;
@@ -28,11 +29,13 @@ class MergingPuts final : public Gets::Follower {
     Bytes key;
     Bytes context;
     Bytes value;
-    wire::Put put;  // points into the two buffers above
+    Bytes session;
+    wire::Put put;  // points into the buffers above
 
     void reset() {}
   };
 
+  [[nodiscard]] bool has_all_floors(const Puts::Start& start, const Now& now);
   void release(std::uint64_t id);
 
   Parts& parts_;

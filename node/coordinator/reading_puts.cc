@@ -1,15 +1,16 @@
-#include "node/coordinator/merging_puts.h"
+#include "node/coordinator/reading_puts.h"
 
 #include <algorithm>
 
 #include "base/planted.h"
+#include "node/coordinator/sessions/floors.h"
 
 namespace coterie::coordinator {
 namespace {
 
 /// A client that asks for a weaker write wants it to succeed with fewer owners. So must its read.
 wire::Quorum r_before(const wire::Put& put, const Bucket& bucket) {
-  if (is_planted("change reads one")) return {1};
+  if (!bucket.is_merging() || is_planted("change reads one")) return {1};
   if (put.r != wire::Quorum() || put.w == wire::Quorum()) return put.r;
   if (put.w.count == wire::Quorum::local) return put.w;
   if (!put.w.is_number() || put.w.count >= bucket.w) return {};
@@ -18,9 +19,12 @@ wire::Quorum r_before(const wire::Put& put, const Bucket& bucket) {
 
 }  // namespace
 
-void MergingPuts::start(const Puts::Start& start, const Now& now) {
+void ReadingPuts::start(const Puts::Start& start, const Now& now) {
   const bool is_known = !start.put.id.is_zero() && puts_.remembers(start.put.id, now.time);
-  if (is_known || start.bucket.is_staging()) return puts_.start(start, now);
+  if (is_known || start.bucket.is_staging() ||
+      (!start.bucket.is_merging() && has_all_floors(start, now))) {
+    return puts_.start(start, now);
+  }
   const auto refuse = [&](const Error& error) {
     ++parts_.counters.failed;
     parts_.outbox.fail(start.client, error);
@@ -48,18 +52,29 @@ void MergingPuts::start(const Puts::Start& start, const Now& now) {
   waiting.put.key = {.bucket = start.bucket.id};
   waiting.put.context = waiting.context = start.put.context;
   waiting.put.value = waiting.value = start.put.value;
-  gets_.start({.client = start.client,
-               .deadline = start.deadline,
-               .bucket = start.bucket,
-               .placement = start.placement,
-               .key = start.key,
-               .get = {.r = r_before(start.put, start.bucket)},
-               .follower = this,
-               .follower_id = *id},
-              now);
+  waiting.put.session = waiting.session = start.put.session;
+  gets_.start(
+      {.client = start.client,
+       .deadline = start.deadline,
+       .bucket = start.bucket,
+       .placement = start.placement,
+       .key = start.key,
+       .get = {.r = r_before(start.put, start.bucket),
+               .session = is_planted("write ignores floor") ? BytesView() : start.put.session},
+       .follower = this,
+       .follower_id = *id},
+      now);
 }
 
-void MergingPuts::on_read(std::uint64_t id, const SeenRecord& seen, const Now& now) {
+/// Returns true if the own copy's horizon has passed all floors of the put's session.
+bool ReadingPuts::has_all_floors(const Puts::Start& start, const Now& now) {
+  auto floors = Floors::decode(start.put.session, start.key, {});
+  if (!floors) return false;
+  floors->set_standing(parts_.local.standing(start.placement.partition, {}, now.time));
+  return floors->breadth({.has_own_copy = true}) == Breadth::none;
+}
+
+void ReadingPuts::on_read(std::uint64_t id, const SeenRecord& seen, const Now& now) {
   Waiting& waiting = *waiting_.find(id);
   // The owners and the quorums may have changed during the read.
   const transition::Quorums quorums = parts_.outbox.quorums(waiting.bucket.id);
@@ -78,7 +93,7 @@ void MergingPuts::on_read(std::uint64_t id, const SeenRecord& seen, const Now& n
   release(id);
 }
 
-void MergingPuts::release(std::uint64_t id) {
+void ReadingPuts::release(std::uint64_t id) {
   Waiting& waiting = *waiting_.find(id);
   recycle(waiting.context);
   recycle(waiting.value);

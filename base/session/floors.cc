@@ -1,0 +1,111 @@
+#include "base/session/floors.h"
+
+#include <algorithm>
+
+#include "base/hash.h"
+#include "base/session/limits.h"
+
+namespace coterie::session {
+namespace {
+
+constexpr std::uint8_t everywhere_flag = 1;
+constexpr std::uint8_t supersedes_flag = 2;
+
+}  // namespace
+
+Holders Holders::majority_in(std::string_view site) {
+  return {static_cast<std::uint32_t>(hash64(site)) | 1};
+}
+
+void Floor::join(const Floor& other) {
+  time_ms = std::max(time_ms, other.time_ms);
+  if (holders != other.holders) holders = Holders::some_owner();
+  if (dots.empty() || other.dots.empty()) return dots.clear();
+  for (const FloorDot& dot : other.dots) {
+    auto* same = std::ranges::find(dots, dot.actor, &FloorDot::actor);
+    if (same == dots.end()) {
+      dots.push_back(dot);
+    } else {
+      same->sequence = std::max(same->sequence, dot.sequence);
+    }
+  }
+  if (dots.size() > limits::session_dots_a_floor) dots.clear();
+}
+
+void Floor::write(ByteWriter& out) const {
+  out.varint(time_ms);
+  out.u32(holders.value);
+  out.u8(static_cast<std::uint8_t>(dots.size()));
+  for (const FloorDot& dot : dots) {
+    out.u64(dot.actor);
+    out.varint(dot.sequence);
+  }
+}
+
+bool Floor::read(ByteReader& in) {
+  time_ms = in.varint();
+  holders.value = in.u32();
+  const std::size_t count = in.u8();
+  if (count > limits::session_dots_a_floor) return false;
+  dots.resize(count);
+  for (FloorDot& dot : dots) dot = {.actor = in.u64(), .sequence = in.varint()};
+  return in.ok();
+}
+
+void Receipt::add(const Receipt& step) {
+  epoch = std::max(epoch, step.epoch);
+  horizon_ms = std::min(horizon_ms, step.horizon_ms);
+  supersedes = false;
+  floor.dots.clear();
+  if (step.is_everywhere) return;
+  if (is_everywhere) floor.holders = step.floor.holders;
+  is_everywhere = false;
+  floor.join(step.floor);
+}
+
+Bytes encode(const Demand& demand) {
+  Bytes bytes;
+  ByteWriter out(bytes);
+  out.varint(demand.epoch);
+  for (const Floor& floor : demand.floors) floor.write(out);
+  return bytes;
+}
+
+Bytes encode(const Receipt& receipt) {
+  Bytes bytes;
+  ByteWriter out(bytes);
+  out.varint(receipt.epoch);
+  out.varint(receipt.horizon_ms);
+  out.u8((receipt.is_everywhere ? everywhere_flag : 0) |
+         (receipt.supersedes ? supersedes_flag : 0));
+  receipt.floor.write(out);
+  return bytes;
+}
+
+Result<Demand> decode_demand(BytesView bytes) {
+  ByteReader in(bytes);
+  Demand demand{.epoch = in.varint()};
+  bool is_good = in.ok();
+  while (is_good && in.left() > 0 && demand.floors.size() < limits::session_floors_a_request) {
+    is_good = demand.floors.emplace_back().read(in);
+  }
+  if (is_good && in.finished()) return demand;
+  return fail(ErrorCode::invalid_argument, "the floors of the request's session are malformed");
+}
+
+Result<Receipt> decode_receipt(BytesView bytes) {
+  if (bytes.empty()) {
+    return fail(ErrorCode::unsupported_version,
+                "a node of an older release has served the request, and has ignored its session "
+                "or its context; upgrade all nodes");
+  }
+  ByteReader in(bytes);
+  Receipt receipt{.epoch = in.varint(), .horizon_ms = in.varint()};
+  const std::uint8_t flags = in.u8();
+  receipt.is_everywhere = (flags & everywhere_flag) != 0;
+  receipt.supersedes = (flags & supersedes_flag) != 0;
+  if (receipt.floor.read(in)) return receipt;
+  return fail(ErrorCode::corrupt, "a node has sent a malformed receipt to the session");
+}
+
+}  // namespace coterie::session

@@ -1,0 +1,82 @@
+#pragma once
+
+#include <compare>
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/codec.h"
+#include "base/error.h"
+#include "base/small_vector.h"
+
+namespace coterie::session {
+
+/// Says which owners are known to hold a version: a majority in one site, or just some owner.
+struct Holders {
+  std::uint32_t value = 0;
+
+  [[nodiscard]] static constexpr Holders some_owner() { return {}; }
+  /// `site` is empty in a ring without sites.
+  [[nodiscard]] static Holders majority_in(std::string_view site);
+  auto operator<=>(const Holders&) const = default;
+};
+
+/// The time of a floor from a node without an agreed time. No horizon passes it.
+inline constexpr std::uint64_t unknown_time = UINT64_MAX;
+
+struct FloorDot {
+  std::uint64_t actor = 0;
+  std::uint64_t sequence = 0;
+
+  bool operator==(const FloorDot&) const = default;
+};
+
+/// The oldest state that a session accepts for one key, or for several.
+struct Floor {
+  /// The owners named by `holders` had that state at this time.
+  std::uint64_t time_ms = 0;
+  Holders holders = {};
+  /// A record whose context covers these dots is new enough. Without dots, no context proves that.
+  SmallVector<FloorDot, 2> dots = {};
+
+  /// Makes this floor demand all that `other` does, too.
+  void join(const Floor& other);
+  void write(ByteWriter& out) const;
+  /// Returns false if the bytes are malformed.
+  [[nodiscard]] bool read(ByteReader& in);
+  bool operator==(const Floor&) const = default;
+};
+
+/// A session sends this with each request.
+struct Demand {
+  /// The number of the newest epoch that the session has met. A node with an older one may have
+  /// been removed, so its own copy is not enough.
+  std::uint64_t epoch = 0;
+  std::vector<Floor> floors = {};
+};
+
+/// A node sends this with each answer to a session.
+struct Receipt {
+  std::uint64_t epoch = 0;
+  /// The lowest horizon of the answering shard. It is only advice on what to forget.
+  std::uint64_t horizon_ms = 0;
+  /// If true, all owners have the answer's state, so only the time of `floor` has a meaning.
+  bool is_everywhere = false;
+  /// If true, the answer has met the floors of its key, and takes their place.
+  bool supersedes = false;
+  Floor floor = {};
+
+  /// Adds the receipt of another step of the same request. The result has no dots.
+  void add(const Receipt& step);
+};
+
+/// The results are never empty, so an empty field of a message means "no session".
+[[nodiscard]] Bytes encode(const Demand& demand);
+[[nodiscard]] Bytes encode(const Receipt& receipt);
+/// Errors: invalid_argument.
+[[nodiscard]] Result<Demand> decode_demand(BytesView bytes);
+/// Errors: corrupt; unsupported_version if `bytes` is empty, because an older node has answered.
+[[nodiscard]] Result<Receipt> decode_receipt(BytesView bytes);
+
+}  // namespace coterie::session

@@ -1,0 +1,40 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+
+/// The limits of sessions (docs/internals/sessions.md).
+namespace coterie::limits {
+
+/// The characters of a token. Proxies commonly allow 4 KiB for all headers of an answer.
+inline constexpr std::size_t session_token_bytes = 3000;
+/// A client may join the tokens of concurrent requests, so a longer text is accepted.
+inline constexpr std::size_t session_joined_bytes = 24U << 10;
+/// The floors that a session of the SDK keeps, measured as in a token.
+inline constexpr std::size_t session_memory_bytes = 1U << 20;
+inline constexpr std::size_t session_floors_a_request = 16;
+/// A version with more actors is remembered only by its time.
+inline constexpr std::size_t session_dots_a_floor = 8;
+/// An encoded session::Demand or session::Receipt.
+inline constexpr std::size_t session_demand_bytes = 4096;
+
+/// A session forgets a key when a horizon has passed its floor by this much. The horizons of the
+/// other nodes have probably passed it by then, too.
+inline constexpr std::chrono::milliseconds session_slack{5000};
+/// A get waits this long for a majority to store its result. Then it answers without one.
+inline constexpr std::chrono::milliseconds session_spread_patience{250};
+
+/// A shard moves its horizons for this long after the last request of a session.
+inline constexpr std::chrono::seconds horizon_demand_time{60};
+/// The rest between two such comparisons with one owner is twice as long as the last one took,
+/// within these bounds.
+inline constexpr std::chrono::milliseconds horizon_rest_least{500};
+inline constexpr std::chrono::milliseconds horizon_rest_most{30000};
+/// Such a comparison waits this long before it looks at a differing key again.
+inline constexpr std::chrono::milliseconds horizon_key_pause{200};
+/// A shard notes the last change of its partition keys in this many slots of 4 bytes.
+inline constexpr std::size_t horizon_change_slots = 1U << 18;
+/// A shard remembers this many versions of which it knows that a majority holds them.
+inline constexpr std::size_t session_spread_versions = 1U << 14;
+
+}  // namespace coterie::limits

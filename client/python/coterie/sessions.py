@@ -1,0 +1,65 @@
+"""Sessions, whose calls read their own writes and never read backwards."""
+
+from __future__ import annotations
+
+import dataclasses
+import re
+import threading
+
+from . import _session
+from ._session import Answer, Call, Deadline
+from .errors import Error, invalid
+
+_HEADER = "Coterie-Session"
+_NEW = "none"
+
+
+class Session:
+    """The state of a session. Pass it to bucket(); any client of the cluster may use it.
+
+    The calls of such a bucket read the session's own writes, and never an older state of a key than
+    the session has read before, whatever `r` and `w` are. Otherwise they raise Unavailable. Threads
+    and tasks may share a session."""
+
+    def __init__(self, token: str = _NEW) -> None:
+        """Begins a session, or continues the one whose `token` this is."""
+        if not isinstance(token, str):
+            raise TypeError(f"a session's token is a str, not {type(token).__name__}")
+        if not re.fullmatch(r"[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)*", token):
+            raise invalid("the session's token is damaged; pass `Session.token` on unchanged")
+        self._lock = threading.Lock()
+        self._parts = _parts_of(token)
+
+    @property
+    def token(self) -> str:
+        """A text that continues this session elsewhere. It is safe in URLs, cookies and headers."""
+        with self._lock:
+            return ".".join(sorted(self._parts)) or _NEW
+
+    def _advance(self, sent: str, answered: str) -> None:
+        """Keeps the parts that concurrent calls have added since `sent` was the token."""
+        with self._lock:
+            self._parts = self._parts - _parts_of(sent) | _parts_of(answered)
+
+
+class InSession(_session.Session):
+    """Sends calls over the connections of a client, with the token of a session."""
+
+    def __init__(self, connections: _session.Session, session: Session) -> None:
+        self.io, self.linearizable = connections.io, connections.linearizable
+        self._connections, self._state = connections, session
+
+    async def send(self, call: Call, timeout: float | Deadline) -> Answer:
+        answer = await self._connections.send(dataclasses.replace(call, token=self._token), timeout)
+        if _HEADER not in answer.headers:
+            raise Error("unsupported_version", f"{answer.url} has served the call outside its "
+                        "session; upgrade that node, or let the proxy pass on the header " + _HEADER)
+        self._state._advance(answer.sent_token, answer.headers[_HEADER])
+        return answer
+
+    def _token(self) -> str:
+        return self._state.token
+
+
+def _parts_of(token: str) -> set[str]:
+    return set(token.split(".")) - {_NEW}

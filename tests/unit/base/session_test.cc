@@ -1,0 +1,130 @@
+#include <doctest/doctest.h>
+
+#include <algorithm>
+#include <string>
+
+#include "base/random.h"
+#include "base/session/limits.h"
+#include "base/session/memory.h"
+
+namespace coterie::session {
+namespace {
+
+constexpr BucketId carts{3};
+const Holders east = Holders::majority_in("east");
+
+Scope cart(std::uint64_t number) {
+  return Scope::of_key(carts, "cart" + std::to_string(number), "");
+}
+
+Receipt receipt_at(std::uint64_t time_ms, Holders holders = east) {
+  return {.epoch = 4, .supersedes = true, .floor = {time_ms, holders, {{7, time_ms % 1000 + 1}}}};
+}
+
+std::vector<Floor> floors_for(const Memory& memory, const Scope& scope) {
+  return decode_demand(memory.ask(scope).demand).value().floors;
+}
+
+Memory resumed(const std::string& token) {
+  Memory memory(limits::session_memory_bytes);
+  REQUIRE(memory.add_token(token));
+  return memory;
+}
+
+TEST_CASE("a session demands the floor of a key for that key and its ranges, and for no other") {
+  Memory memory = resumed("none");
+  CHECK(memory.token() == "none");
+  memory.note(memory.ask(cart(1)), receipt_at(5000));
+  CHECK(floors_for(memory, cart(1)) == std::vector{receipt_at(5000).floor});
+  CHECK(floors_for(memory, cart(2)).empty());
+  CHECK(floors_for(memory, Scope::of_range(carts, "cart2")).empty());
+  CHECK(floors_for(memory, Scope::of_range(BucketId{4}, "")).empty());
+  const std::vector<Floor> without_dots = {{5000, east}};
+  CHECK(floors_for(memory, Scope::of_range(carts, "cart1")) == without_dots);
+  CHECK(floors_for(memory, Scope::of_range(carts, "")) == without_dots);
+  memory.note(memory.ask(cart(1)), {.is_everywhere = true, .supersedes = true});
+  CHECK(memory.size() == 0);
+}
+
+TEST_CASE("a token is bounded, and still demands at least each floor of its session") {
+  Random random(1);
+  for (const std::uint64_t kinds : {1U, 3U, 500U}) {
+    Memory memory(20'000);
+    std::vector<std::pair<Scope, Floor>> all;
+    for (std::uint64_t i = 0; i < 1500; ++i) {
+      const BucketId bucket{static_cast<std::uint32_t>(1 + random.below(kinds))};
+      const Scope scope = Scope::of_key(bucket, std::to_string(i), "s");
+      const Holders holders{static_cast<std::uint32_t>(random.below(kinds + 1))};
+      memory.note(memory.ask(scope), receipt_at(1'800'000'000'000 + i, holders));
+      all.emplace_back(scope, receipt_at(1'800'000'000'000 + i, holders).floor);
+    }
+    CHECK(memory.size() < 1000);
+    REQUIRE(memory.token().size() <= limits::session_token_bytes);
+    const Memory there = resumed(memory.token());
+    for (const auto& [scope, floor] : all) {
+      REQUIRE(std::ranges::any_of(floors_for(there, scope), [&floor](const Floor& kept) {
+        return kept == floor || (kept.dots.empty() && kept.time_ms >= floor.time_ms &&
+                                 (kept.holders == floor.holders || kept.holders.value == 0));
+      }));
+    }
+  }
+}
+
+TEST_CASE("a full token forgets first what a majority holds, and of that the oldest") {
+  Memory memory = resumed("none");
+  memory.note(memory.ask(cart(0)), receipt_at(1000, Holders::some_owner()));
+  for (std::uint64_t i = 1; i <= 200; ++i) memory.note(memory.ask(cart(i)), receipt_at(1000 + i));
+  const Memory there = resumed(memory.token());
+  const std::vector<Floor> of_others = floors_for(there, cart(999));
+  REQUIRE(of_others.size() == 1);
+  CHECK(of_others[0].holders == east);
+  CHECK(of_others[0].time_ms < 1170);
+  CHECK(floors_for(there, cart(0)).back().dots.size() == 1);
+}
+
+TEST_CASE("a token gets short again when the horizons have passed its floors") {
+  Memory memory = resumed("none");
+  for (std::uint64_t i = 0; i < 30; ++i) memory.note(memory.ask(cart(i)), receipt_at(10'000 + i));
+  CHECK(memory.token().size() > 1000);
+  memory.note(memory.ask(cart(99)), {.horizon_ms = 20'000, .is_everywhere = true});
+  CHECK(memory.token().size() < 40);
+  CHECK(floors_for(memory, cart(5)) == std::vector<Floor>{{10'029, east}});
+}
+
+TEST_CASE("a floor without a time gets that of a later answer, but not that of a concurrent one") {
+  Memory memory = resumed("none");
+  const Memory::Asked concurrent = memory.ask(cart(2));
+  memory.note(memory.ask(cart(1)), receipt_at(unknown_time));
+  memory.note(concurrent, receipt_at(5000));
+  CHECK(floors_for(memory, cart(1)).at(0).time_ms == unknown_time);
+  memory.note(memory.ask(cart(2)), receipt_at(6000));
+  CHECK(floors_for(memory, cart(1)).at(0).time_ms == 6000);
+}
+
+TEST_CASE("two tokens with a dot between them demand what both do") {
+  Memory one = resumed("none");
+  Memory other = resumed("none");
+  one.note(one.ask(cart(1)), receipt_at(5000));
+  other.note(other.ask(cart(2)), receipt_at(6000));
+  const Memory both = resumed(one.token() + "." + other.token() + ".none");
+  CHECK(floors_for(both, cart(1)) == floors_for(one, cart(1)));
+  CHECK(floors_for(both, cart(2)) == floors_for(other, cart(2)));
+}
+
+TEST_CASE("a damaged token is refused") {
+  Memory memory = resumed("none");
+  memory.note(memory.ask(cart(1)), receipt_at(5000));
+  const std::string token = memory.token();
+  std::string changed = token;
+  changed[20] = changed[20] == 'A' ? 'B' : 'A';
+  for (const std::string& bad : {std::string(), std::string("None"), std::string("A"), token + ".",
+                                 token.substr(0, token.size() - 3), changed}) {
+    CAPTURE(bad);
+    CHECK(Memory(1000).add_token(bad).error().code == ErrorCode::invalid_argument);
+  }
+  CHECK(Memory(1000).add_token(std::string(limits::session_joined_bytes + 1, 'A')).error().code ==
+        ErrorCode::too_large);
+}
+
+}  // namespace
+}  // namespace coterie::session
