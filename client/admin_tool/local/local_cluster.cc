@@ -109,14 +109,14 @@ Result<void> LocalCluster::erase() {
   return {};
 }
 
-Result<void> start_local_nodes(std::span<LocalNode> nodes) {
+Result<void> start_local_nodes(std::span<LocalNode> nodes, const std::string& program) {
   for (auto& node : nodes) {
     if (node.process) continue;
     if (!node.config) return std::unexpected(node.config.error());
     if (const auto checked = check_local_ports(*node.config); !checked) {
       return fail(ErrorCode::refused, node.name() + " cannot start: " + checked.error().message);
     }
-    auto process = LocalProcess::start(node.directory);
+    auto process = LocalProcess::start(node.directory, program);
     if (!process) return std::unexpected(process.error());
     node.process = *std::move(process);
   }

@@ -55,8 +55,10 @@ class LocalCluster {
   std::vector<LocalNode> nodes_;
 };
 
-/// Starts the nodes that are not running yet. Does not wait until they serve requests.
-[[nodiscard]] Result<void> start_local_nodes(std::span<LocalNode> nodes);
+/// Starts the nodes that are not running yet. Does not wait until they serve requests. `program`
+/// is as in LocalProcess::start().
+[[nodiscard]] Result<void> start_local_nodes(std::span<LocalNode> nodes,
+                                             const std::string& program = "");
 /// Sends a signal to the nodes, and waits until they have exited.
 [[nodiscard]] Result<void> end_local_nodes(std::span<LocalNode> nodes, int signal_number);
 

@@ -173,8 +173,10 @@ Result<void> write_local_config(const std::filesystem::path& directory, const Lo
   if (config.redis) file << "\n[redis]\nlisten = " << toml::value(config.redis->text()) << "\n";
   // A node that is added later learns the buckets and their numbers from the cluster.
   const bool is_initial = !config.initial_members.empty();
-  toml::array databases{"redis"};
-  for (int i = 1; i < local_databases; ++i) databases.push_back("redis-" + std::to_string(i));
+  toml::array databases;
+  for (int i = 0; config.redis && i < local_databases; ++i) {
+    databases.push_back(i == 0 ? "redis" : "redis-" + std::to_string(i));
+  }
   if (config.redis && is_initial) file << "databases = " << databases << "\n";
   if (config.s3) file << "\n[s3]\nlisten = " << toml::value(config.s3->text()) << "\n";
   if (config.http) file << "\n[http]\nlisten = " << toml::value(config.http->text()) << "\n";

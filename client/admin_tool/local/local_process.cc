@@ -38,7 +38,7 @@ std::string cut_variable_prefix() {
 }
 
 /// Starts a node in `directory` and returns its pid.
-Result<int> spawn_node(const std::filesystem::path& directory) {
+Result<int> spawn_node(const std::filesystem::path& directory, const std::string& program) {
   posix_spawn_file_actions_t files;
   posix_spawn_file_actions_init(&files);
   posix_spawn_file_actions_addchdir_np(&files, directory.c_str());
@@ -64,14 +64,14 @@ Result<int> spawn_node(const std::filesystem::path& directory) {
   }
   variables.push_back(nullptr);
   pid_t id = 0;
-  const int error = posix_spawnp(&id, node_program().c_str(), &files, &attributes, arguments.data(),
-                                 variables.data());
+  const int error =
+      posix_spawnp(&id, program.c_str(), &files, &attributes, arguments.data(), variables.data());
   posix_spawnattr_destroy(&attributes);
   posix_spawn_file_actions_destroy(&files);
   if (error == 0) return id;
   return fail(ErrorCode::io, "cannot start coterie-node in " + directory.string() + ": " +
                                  std::generic_category().message(error) +
-                                 ". The program must be beside cluster-admin or on the PATH");
+                                 ". The program must be beside this one or on the PATH");
 }
 
 bool is_node_in(int id, const std::filesystem::path& directory) {
@@ -89,11 +89,12 @@ bool is_node_in(int id, const std::filesystem::path& directory) {
 LocalProcess::LocalProcess(int id)
     : id_(id), handle_(static_cast<int>(::syscall(SYS_pidfd_open, id, 0))) {}
 
-Result<LocalProcess> LocalProcess::start(const std::filesystem::path& directory) {
+Result<LocalProcess> LocalProcess::start(const std::filesystem::path& directory,
+                                         const std::string& program) {
   if (!LocalProcess(::getpid()).handle_.is_open()) {
     return fail(ErrorCode::refused, "local clusters need pidfd_open (Linux 5.3 or later)");
   }
-  const auto id = spawn_node(directory);
+  const auto id = spawn_node(directory, program.empty() ? node_program() : program);
   if (!id) return std::unexpected(id.error());
   LocalProcess process(*id);
   const auto path = directory / local_process_file;

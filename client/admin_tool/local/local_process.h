@@ -3,6 +3,7 @@
 #include <chrono>
 #include <filesystem>
 #include <optional>
+#include <string>
 
 #include "base/env/posix/file_descriptor.h"
 #include "base/error.h"
@@ -21,7 +22,9 @@ inline constexpr const char* local_sides_file = "sides";
 class LocalProcess {
  public:
   /// Starts coterie-node in a node's directory. The node keeps running when the terminal is closed.
-  [[nodiscard]] static Result<LocalProcess> start(const std::filesystem::path& directory);
+  /// `program` is an absolute path, or empty for the usual program.
+  [[nodiscard]] static Result<LocalProcess> start(const std::filesystem::path& directory,
+                                                  const std::string& program);
   /// Returns the node that runs in this directory, or nullopt if none does.
   [[nodiscard]] static std::optional<LocalProcess> find(const std::filesystem::path& directory);
 
