@@ -147,7 +147,7 @@ cluster_admin = executable('cluster-admin', 'client/admin_tool/main.cc',
   implicit_include_directories: false, override_options: sparing,
   dependencies: [admin_tool, command_line, cli11, commit], install: true)
 coterie_bench = executable('coterie-bench', 'bench/cli/main.cc',
-  implicit_include_directories: false, dependencies: [bench, commit], install: true)
+  implicit_include_directories: false, dependencies: [bench_verify, commit], install: true)
 
 subdir('tests')
 subdir('packaging')

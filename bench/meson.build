@@ -4,7 +4,7 @@ bench_args = ['-DCOTERIE_COMPILER="' + cpp.get_id() + ' ' + cpp.version() + ', -
 # etcd's gRPC is carried by HTTP/2.
 nghttp2 = dependency('libnghttp2', include_type: 'system')
 bench_lib = static_library('coterie_bench',
-  'cli/arguments.cc', 'cli/compare_arguments.cc',
+  'cli/arguments.cc', 'cli/compare_arguments.cc', 'cli/verify_arguments.cc',
   'compare/compare.cc', 'compare/compare_html.cc', 'compare/compare_json.cc',
   'compare/compare_summary.cc', 'compare/compare_text.cc', 'compare/loopback.cc',
   'compare/plot_results.cc', 'compare/loaded_system.cc', 'compare/server_process.cc',
@@ -28,6 +28,22 @@ bench_lib = static_library('coterie_bench',
                  nghttp2, spdlog, threads, version])
 bench = declare_dependency(link_with: bench_lib, include_directories: root,
                            dependencies: [base, wire, env, ring, client, threads])
+
+# The checks link nothing but base.
+verify_judge = declare_dependency(include_directories: root, dependencies: base,
+  link_with: static_library('coterie_verify_judge',
+    'verify/judge/eventual_checks.cc', 'verify/judge/figures.cc', 'verify/judge/judge.cc',
+    'verify/judge/linearizable_check.cc', 'verify/judge/session_check.cc', 'verify/judge/sum_checks.cc',
+    'verify/judge/versions.cc',
+    include_directories: root, implicit_include_directories: false, override_options: unhurried,
+    dependencies: base))
+bench_verify = declare_dependency(dependencies: [bench, verify_judge],
+  link_with: static_library('coterie_verify',
+    'verify/admin.cc', 'verify/clients.cc', 'verify/eventual_workloads.cc', 'verify/faults.cc',
+    'verify/history_file.cc', 'verify/local_nodes.cc', 'verify/number_workloads.cc', 'verify/report.cc',
+    'verify/run.cc', 'verify/timeline_plot.cc',
+    include_directories: root, implicit_include_directories: false, override_options: sparing,
+    dependencies: [admin_tool, bench, json_library, spdlog, verify_judge]))
 
 # bench/overload makes a disk slow with this library.
 shared_library('slow_disk', 'micro/slow_disk.cc', dependencies: dependency('dl'),

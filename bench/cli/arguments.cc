@@ -8,13 +8,14 @@
 #include <cstdlib>
 #include <string>
 
-// CLI11 is slow to compile. In this program only this file and compare_arguments.cc include it.
+// CLI11 is slow to compile. In this program only the files of this folder include it.
 #include <CLI/CLI.hpp>
 
 #include "base/env/version.h"
 #include "base/limits.h"
 #include "bench/cli/compare_arguments.h"
 #include "bench/cli/exit_codes.h"
+#include "bench/cli/verify_arguments.h"
 #include "client/cli/command_line.h"
 #include "client/cli/profile.h"
 #include "client/cli/quorum_option.h"
@@ -35,7 +36,8 @@ constexpr const char* intro =
     "  coterie-bench --rate 20000                    open loop, 20,000 operations a second\n"
     "  coterie-bench probe                           what the machine itself can do\n"
     "  coterie-bench compare --html page.html        Coterie beside Redis, memcached and etcd\n"
-    "  coterie-bench sweep --system coterie-commit   the peak rate, and latency at parts of it";
+    "  coterie-bench sweep --system coterie-commit   the peak rate, and latency at parts of it\n"
+    "  coterie-bench verify --local --faults all     check the promises while nodes fail";
 
 /// The options as the user typed them. interpret() validates and converts them after CLI11 has
 /// parsed the command line.
@@ -341,6 +343,7 @@ Asked parse_arguments(int argc, char** argv) {
   tool::add_access_options(app, settings.access);
   const auto* probe = add_probe(app, probes, raw_probes);
   CompareArguments more(app, settings.access);
+  VerifyArguments verifying(app);
   Plots plots;
   const auto* plot = add_plot(app, plots);
   FloorNodeOptions floor;
@@ -363,6 +366,14 @@ Asked parse_arguments(int argc, char** argv) {
     std::fprintf(stderr, "coterie-bench: %s\n", error.message.c_str());
     return static_cast<int>(Exit::usage);
   };
+  if (verifying.is_typed()) {
+    // The options before the command belong to a measurement, and may name another cluster.
+    if (!app.parse_order().empty()) {
+      return wrong_usage({.message = "write the options of verify after that word"});
+    }
+    auto verified = verifying.settings();
+    return verified ? Asked(*std::move(verified)) : wrong_usage(verified.error());
+  }
   auto asked = more.asked();
   if (!asked) return wrong_usage(asked.error());
   if (*asked) return std::visit([](auto& each) -> Asked { return each; }, **asked);

@@ -8,6 +8,7 @@
 #include "bench/floor/floor_node.h"
 #include "bench/load/settings.h"
 #include "bench/machine/probe.h"
+#include "bench/verify/settings.h"
 
 namespace coterie::bench {
 
@@ -24,8 +25,8 @@ struct Plots {
 
 /// The settings of the command that the user typed, or an exit code if there is nothing to run. In
 /// that case parse_arguments() has already printed the help, the version or an error.
-using Asked =
-    std::variant<int, Settings, Probes, CompareSettings, SweepSettings, Plots, FloorNodeOptions>;
+using Asked = std::variant<int, Settings, Probes, CompareSettings, SweepSettings, Plots,
+                           FloorNodeOptions, verify::Settings>;
 [[nodiscard]] Asked parse_arguments(int argc, char** argv);
 
 }  // namespace coterie::bench

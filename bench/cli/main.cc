@@ -15,6 +15,7 @@
 #include "bench/compare/plot_results.h"
 #include "bench/compare/probe_floor.h"
 #include "bench/load/run.h"
+#include "bench/verify/run.h"
 
 namespace coterie::bench {
 namespace {
@@ -143,6 +144,28 @@ int measure(const Probes& probes) {
   const Probed probed{.echo = *echo, .floor = *floor, .sync = *sync};
   std::puts((probes.is_json ? json_of(probed) : text_of(probed)).c_str());
   return static_cast<int>(Exit::success);
+}
+
+int measure(const verify::Settings& settings) {
+  const std::string directory = settings.local ? settings.local->directory : "";
+  const auto fit =
+      check_paths(directory, {settings.judged_file, settings.history_file, settings.html_file});
+  if (!fit) return complain(fit.error());
+  // The run must remove its buckets also if its terminal or its pipe is closed.
+  if (std::signal(SIGHUP, [](int) { interrupted.store(true); }) == SIG_IGN) {
+    std::signal(SIGHUP, SIG_IGN);
+  }
+  std::signal(SIGPIPE, SIG_IGN);
+  const auto conclusion = verify::run(settings, say, interrupted);
+  if (!conclusion) {
+    // The code 1 is kept for violations.
+    const int code = complain(conclusion.error());
+    return code == static_cast<int>(Exit::failed) ? static_cast<int>(Exit::inconclusive) : code;
+  }
+  if (*conclusion == verify::Conclusion::violated) return static_cast<int>(Exit::failed);
+  if (interrupted) return static_cast<int>(Exit::interrupted);
+  return static_cast<int>(*conclusion == verify::Conclusion::passed ? Exit::success
+                                                                    : Exit::inconclusive);
 }
 
 int measure(const FloorNodeOptions& options) {

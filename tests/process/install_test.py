@@ -25,7 +25,7 @@ COMMANDS = {
                       "drain", "bucket", "index", "backup", "restore", "verify-backup",
                       "force-lineage", "transfers", "config", "certificates", "keys", "user",
                       "local"],
-    "coterie-bench": ["probe", "compare", "sweep", "plot"],
+    "coterie-bench": ["probe", "compare", "sweep", "verify", "plot"],
     "coterie-node": [],
 }
 PROMISED = """

@@ -198,6 +198,10 @@ ARROWS = {
                     "node/transfer/anti_entropy", "bench/machine"),
     "bench/plots": BASE,
     "bench/protocols": (*SDK, "bench/workload"),
+    "bench/verify": (*BENCH, "bench/plots", "bench/verify/judge", "client/admin_tool",
+                     "client/admin_tool/local", "client/admin_tool/views"),
+    # The checks must share no code with what they check.
+    "bench/verify/judge": ("base",),
     "bench/workload": SDK,
 }
 
@@ -231,7 +235,7 @@ PURE_FOLDERS = ("ring/*", "gossip/*", "storage/records", "storage/merging", "sto
                 "node/registers/*", "node/redis/commands/*", "node/redis/formats", "node/redis/lua",
                 "node/redis/merging", "node/rest/formats",
                 "node/s3/documents", "node/s3/formats", "node/s3/index", "node/s3/rights",
-                "redis_formats/*")
+                "redis_formats/*", "bench/verify/judge")
 # The pure files of folders that also do I/O.
 PURE_FILES = ("node/eviction/division", "node/eviction/function", "node/eviction/pacer",
               "node/eviction/portions", "node/eviction/recency", "node/service/tenants/rate_grants",

@@ -1,0 +1,160 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <limits>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/error.h"
+
+/// A history is what the clients of a run have asked and heard. The checks know nothing else.
+namespace coterie::bench::verify {
+
+/// Microseconds on the monotonic clock of the clients, since the run began.
+using Micros = std::int64_t;
+/// Each write of a key has another value, so a read tells which writes it has seen.
+using Value = std::int64_t;
+/// Stands for bytes that no client can have written to this key.
+inline constexpr Value foreign_value = std::numeric_limits<Value>::min();
+
+/// A run ends early when its history has this size, which takes about 1 GB of memory.
+inline constexpr std::size_t operations_most = 10'000'000;
+/// The checks of one key take quadratic time. Clients move on to new keys long before this limit.
+inline constexpr std::size_t operations_per_key_most = 20'000;
+/// A counter gets the amounts 1, 10, 100 and so on, so each digit of a count belongs to one
+/// addition. A bank uses the same amounts for its transfers.
+inline constexpr std::size_t amounts_per_key = 18;
+inline constexpr std::size_t accounts_per_bank = 5;
+
+enum class Workload : std::uint8_t {
+  siblings,
+  counters,
+  sets,
+  linearizable,
+  bank,
+  sessions,
+  indexes,
+  staleness
+};
+inline constexpr std::array<std::string_view, 8> workload_names{
+    "siblings", "counters", "sets", "linearizable", "bank", "sessions", "indexes", "staleness"};
+
+/// Each action says what the fields of its Operation mean.
+enum class Action : std::uint8_t {
+  read,      ///< has returned `values`: siblings, members, a count, or the balances of a bank
+  write,     ///< puts `value`, which has the tag `argument`, in place of `values`
+  remove,    ///< deletes `values`; `value` only names the operation
+  swap,      ///< puts `value` if the key has `argument`; if declined, it has found `values`
+  add,       ///< adds `value`, and has returned the count in `values`
+  transfer,  ///< moves `value` from the account values[0] to the account values[1]
+  range,     ///< reads several keys
+  query,     ///< has found the keys in `values` by the tag `argument`
+  result     ///< like a read: what a range, or a query for `argument`, has shown of one key
+};
+inline constexpr std::array<std::string_view, 9> action_names{
+    "read", "write", "remove", "swap", "add", "transfer", "range", "query", "result"};
+
+enum class Outcome : std::uint8_t {
+  ok,
+  declined,  ///< a swap has found another value, or a removal has found no member
+  failed,    ///< the operation must never take effect
+  unknown    ///< the write may take effect at any time after its start, or never
+};
+inline constexpr std::array<std::string_view, 4> outcome_names{"ok", "declined", "failed",
+                                                               "unknown"};
+
+enum class FaultKind : std::uint8_t { kill, freeze, cut, join, remove };
+inline constexpr std::array<std::string_view, 5> fault_names{"kill", "freeze", "cut", "join",
+                                                             "remove"};
+
+template <class Enum, std::size_t count>
+[[nodiscard]] std::string name_in(const std::array<std::string_view, count>& names, Enum value) {
+  return std::string(names[static_cast<std::size_t>(value)]);
+}
+
+struct Operation {
+  Action action = Action::read;
+  Outcome outcome = Outcome::ok;
+  ErrorCode error = ErrorCode::internal;  ///< only for `failed` and `unknown`
+  bool is_weak = false;                   ///< the write had fewer owners than the bucket's W
+  bool is_final = false;                  ///< the read came after all writes
+  std::uint16_t part = 0;                 ///< an index into History::parts
+  std::uint32_t client = 0;               ///< in the workload `sessions`, the session
+  std::uint32_t key = 0;
+  Micros start = 0;
+  Micros end = 0;
+  Value value = 0;
+  Value argument = 0;
+  std::vector<Value> values{};
+
+  [[nodiscard]] bool is_write() const { return action > Action::read && action < Action::range; }
+  [[nodiscard]] bool is_ok() const { return outcome == Outcome::ok; }
+  [[nodiscard]] bool has_error() const { return outcome >= Outcome::failed; }
+  [[nodiscard]] bool may_take_effect() const {
+    return is_write() && (is_ok() || outcome == Outcome::unknown);
+  }
+  /// Returns true if `values` is the state of the key.
+  [[nodiscard]] bool shows_key() const {
+    return is_ok() && (action == Action::read || action == Action::result);
+  }
+  bool operator==(const Operation&) const = default;
+};
+
+/// Operations in the order of their starts.
+using Operations = std::span<const Operation* const>;
+
+/// A workload has one part, or one for each kind of bucket or pair of quorums. Each part has its
+/// own keys.
+struct Part {
+  Workload workload = Workload::siblings;
+  std::string variant{};  ///< such as "lww" or "1/2"
+  bool is_last_write_wins = false;
+  bool may_be_stale = false;  ///< its quorums need not overlap
+  std::string first_error{};
+
+  [[nodiscard]] std::string name() const {
+    return name_in(workload_names, workload) + (variant.empty() ? "" : " " + variant);
+  }
+  /// Returns true if each written key must be read once more at the end.
+  [[nodiscard]] bool needs_final_reads() const {
+    return workload != Workload::sessions && workload != Workload::staleness;
+  }
+  bool operator==(const Part&) const = default;
+};
+
+struct Fault {
+  FaultKind kind = FaultKind::kill;
+  std::string nodes{};
+  Micros start = 0;
+  Micros end = 0;
+
+  bool operator==(const Fault&) const = default;
+};
+
+/// A node of a local cluster has exited by itself.
+struct NodeExit {
+  Micros at = 0;
+  std::string text{};
+
+  bool operator==(const NodeExit&) const = default;
+};
+
+struct History {
+  std::uint64_t seed = 0;
+  Micros duration = 0;  ///< without the final reads
+  std::vector<Part> parts{};
+  std::deque<Operation> operations{};
+  std::vector<Fault> faults{};
+  std::vector<NodeExit> exits{};
+  /// What has kept the run from doing all that was asked. Such a run does not pass.
+  std::vector<std::string> troubles{};
+
+  bool operator==(const History&) const = default;
+};
+
+}  // namespace coterie::bench::verify

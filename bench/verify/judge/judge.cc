@@ -1,0 +1,203 @@
+#include "bench/verify/judge/judge.h"
+
+#include <algorithm>
+#include <limits>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "bench/verify/judge/checks.h"
+
+namespace coterie::bench::verify {
+namespace {
+
+constexpr Micros forever = std::numeric_limits<Micros>::max();
+constexpr Micros longest_history = Micros{7} * 24 * 3600 * 1'000'000;
+
+bool is_span(Micros start, Micros end) {
+  return start >= 0 && start <= end && end <= longest_history;
+}
+
+bool is_well_formed(const Operation& operation, const History& history) {
+  if (operation.part >= history.parts.size() || !is_span(operation.start, operation.end)) {
+    return false;
+  }
+  if (!operation.is_write()) return operation.outcome != Outcome::declined;
+  if (history.parts[operation.part].workload != Workload::bank) return operation.value > 0;
+  const auto is_account = [](Value account) {
+    return account >= 0 && std::cmp_less(account, accounts_per_bank);
+  };
+  return operation.values.size() == 2 && std::ranges::all_of(operation.values, is_account) &&
+         operation.values[0] != operation.values[1];
+}
+
+Result<void> check_form(const History& history) {
+  const auto has_span = [](const Fault& fault) { return is_span(fault.start, fault.end); };
+  if (history.parts.empty() || !is_span(0, history.duration) ||
+      !std::ranges::all_of(history.faults, has_span)) {
+    return fail(ErrorCode::invalid_argument, "the history has no workload, or an impossible time");
+  }
+  for (std::size_t i = 0; i < history.operations.size(); ++i) {
+    if (is_well_formed(history.operations[i], history)) continue;
+    return fail(ErrorCode::invalid_argument,
+                "operation " + std::to_string(i + 1) + " of the history is impossible");
+  }
+  return {};
+}
+
+Result<void> check_form_of_key(Operations operations, const Part& part) {
+  const std::string key = "key " + std::to_string(operations[0]->key) + " of " + part.name();
+  if (operations.size() > operations_per_key_most) {
+    return fail(ErrorCode::invalid_argument, key + " has too many operations");
+  }
+  std::set<Value> values;
+  for (const Operation* each : operations) {
+    if (!each->is_write() || values.insert(each->value).second) continue;
+    return fail(ErrorCode::invalid_argument, "two writes of " + key + " have the same value");
+  }
+  return {};
+}
+
+/// A change of the ring may lose a weak write. Returns when the first such change of this key
+/// began.
+Micros weak_writes_are_safe_until(Operations operations, const std::vector<Fault>& faults) {
+  const auto weak = std::ranges::find_if(operations, &Operation::is_weak);
+  Micros until = forever;
+  if (weak == operations.end()) return until;
+  for (const Fault& fault : faults) {
+    const bool moves_data = fault.kind == FaultKind::join || fault.kind == FaultKind::remove;
+    if (moves_data && fault.end >= (*weak)->start) until = std::min(until, fault.start);
+  }
+  return until;
+}
+
+/// Judges the operations of one part.
+class PartJudge {
+ public:
+  PartJudge(const History& history, const Part& part) : history_(history), part_(part) {}
+
+  void add(const Operation& operation) {
+    if (operation.has_error()) {
+      ++(operation.outcome == Outcome::failed ? verdict_.failed : verdict_.unknown);
+    } else if (operation.is_write()) {
+      verdict_.writes += operation.is_ok() ? 1U : 0U;
+    } else if (operation.action != Action::result && !operation.is_final) {
+      ++verdict_.reads;
+    }
+    if (operation.action == Action::query) {
+      if (operation.is_ok()) queries_[operation.argument].push_back(&operation);
+      good_queries_ += operation.is_ok() ? 1U : 0U;
+    } else if (operation.action != Action::range) {
+      keys_[operation.key].push_back(&operation);
+    }
+  }
+
+  [[nodiscard]] Result<void> conclude(Verdict& whole) {
+    std::map<Rule, std::size_t> examples;
+    for (auto& [key, operations] : keys_) {
+      std::ranges::stable_sort(operations, {}, &Operation::start);
+      if (auto fine = check_form_of_key(operations, part_); !fine) return fine;
+      for (Violation& violation : check_key(operations)) {
+        ++verdict_.violations;
+        if (++examples[violation.rule] > examples_per_rule) continue;
+        whole.examples.push_back(std::move(violation));
+      }
+    }
+    verdict_.stale_reads = stale_ages_.size();
+    verdict_.stale_age = spread_of(std::move(stale_ages_));
+    if (const std::string why = doubt(); !why.empty()) {
+      verdict_.conclusion = Conclusion::inconclusive;
+      const std::string& error = part_.first_error;
+      whole.doubts.push_back(part_.name() + ": " + why +
+                             (error.empty() ? "" : ". Its first error was: " + error));
+    }
+    if (verdict_.violations > 0) verdict_.conclusion = Conclusion::violated;
+    whole.violations += verdict_.violations;
+    whole.parts.push_back(verdict_);
+    return {};
+  }
+
+ private:
+  std::vector<Violation> check_key(Operations operations) {
+    Findings findings;
+    const Micros until = weak_writes_are_safe_until(operations, history_.faults);
+    switch (part_.workload) {
+      case Workload::indexes:
+        check_queries(operations, queries_, findings);
+        [[fallthrough]];
+      case Workload::siblings:
+      case Workload::sets:
+        check_siblings(operations, findings);
+        break;
+      case Workload::counters:
+        check_counter(operations, findings);
+        break;
+      case Workload::linearizable:
+        check_linearizable(operations, findings);
+        break;
+      case Workload::bank:
+        check_bank(operations, findings);
+        break;
+      case Workload::sessions:
+        check_sessions(operations, part_.is_last_write_wins, until, findings);
+        break;
+      case Workload::staleness:
+        for (const Micros age :
+             check_staleness(operations, part_.may_be_stale ? 0 : until, findings)) {
+          stale_ages_.push_back(age);
+        }
+        break;
+    }
+    return findings.take();
+  }
+
+  /// Returns why too little has succeeded, or an empty text.
+  [[nodiscard]] std::string doubt() const {
+    const bool has_queries = part_.workload == Workload::indexes;
+    const std::uint64_t reads = has_queries ? good_queries_ : verdict_.reads;
+    if (std::min(reads, verdict_.writes) < successes_least) {
+      return "only " + std::to_string(reads) + (has_queries ? " queries and " : " reads and ") +
+             std::to_string(verdict_.writes) + " writes have succeeded, and a verdict needs " +
+             std::to_string(successes_least) + " of each";
+    }
+    const auto unread = std::ranges::count_if(keys_, [](const auto& key) {
+      const auto is_final = [](const Operation* each) { return each->is_final && each->is_ok(); };
+      return std::ranges::any_of(key.second, &Operation::may_take_effect) &&
+             std::ranges::none_of(key.second, is_final);
+    });
+    if (unread == 0 || !part_.needs_final_reads()) return "";
+    return std::to_string(unread) + " of its keys could not be read at the end";
+  }
+
+  const History& history_;
+  const Part& part_;
+  PartVerdict verdict_;
+  std::map<std::uint32_t, std::vector<const Operation*>> keys_;
+  QueriesByTag queries_;
+  std::uint64_t good_queries_ = 0;
+  std::vector<Micros> stale_ages_;
+};
+
+}  // namespace
+
+Result<Verdict> judge(const History& history) {
+  if (auto fine = check_form(history); !fine) return std::unexpected(fine.error());
+  std::vector<PartJudge> judges;
+  for (const Part& part : history.parts) judges.emplace_back(history, part);
+  for (const Operation& operation : history.operations) judges[operation.part].add(operation);
+  Verdict verdict{
+      .doubts = history.troubles, .pauses = pauses_of(history), .timeline = timeline_of(history)};
+  for (PartJudge& each : judges) {
+    if (auto done = each.conclude(verdict); !done) return std::unexpected(done.error());
+  }
+  for (const NodeExit& ended : history.exits) {
+    ++verdict.violations;
+    verdict.examples.push_back({.rule = Rule::exit, .text = ended.text, .at = ended.at});
+  }
+  std::ranges::stable_sort(verdict.examples, {}, &Violation::at);
+  if (!verdict.doubts.empty()) verdict.conclusion = Conclusion::inconclusive;
+  if (verdict.violations > 0) verdict.conclusion = Conclusion::violated;
+  return verdict;
+}
+
+}  // namespace coterie::bench::verify

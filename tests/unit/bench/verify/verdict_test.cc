@@ -1,0 +1,121 @@
+#include <sstream>
+
+#include <doctest/doctest.h>
+
+#include "bench/verify/history_file.h"
+#include "bench/verify/report.h"
+#include "tests/unit/bench/verify/story.h"
+
+namespace coterie::bench::verify {
+namespace {
+
+Story rounds_of_siblings(Value rounds, bool has_final_read = true) {
+  Story story(Workload::siblings);
+  for (Value value = 1; value <= rounds; ++value) story.write(value, {value - 1}).read({value});
+  if (has_final_read) story.then({.is_final = true, .values = {rounds}});
+  return story;
+}
+
+TEST_CASE("verify: a run passes only if enough has succeeded") {
+  const auto conclusion = [](const Story& story) { return judge(story.history)->conclusion; };
+  CHECK(conclusion(rounds_of_siblings(10)) == Conclusion::passed);
+  CHECK(conclusion(rounds_of_siblings(9)) == Conclusion::inconclusive);
+  CHECK(conclusion(rounds_of_siblings(10, false)) == Conclusion::inconclusive);
+  CHECK(conclusion(rounds_of_siblings(10).ends(Outcome::failed)) == Conclusion::inconclusive);
+  CHECK(conclusion(rounds_of_siblings(1).read({})) == Conclusion::violated);
+  Story story = rounds_of_siblings(10);
+  SUBCASE("another workload has failed") {
+    story.history.parts.push_back({.workload = Workload::bank, .first_error = "no luck"});
+    const Verdict verdict = *judge(story.history);
+    CHECK(verdict.conclusion == Conclusion::inconclusive);
+    CHECK(verdict.parts[0].conclusion == Conclusion::passed);
+    CHECK(verdict.doubts.at(0).starts_with("bank: only 0 reads"));
+    CHECK(verdict.doubts.at(0).ends_with("no luck"));
+  }
+  SUBCASE("an index has answered no query") {
+    story.history.parts[0].workload = Workload::indexes;
+    CHECK(conclusion(story) == Conclusion::inconclusive);
+  }
+  SUBCASE("a fault could not be caused") {
+    story.history.troubles = {"no join"};
+    CHECK(conclusion(story) == Conclusion::inconclusive);
+  }
+  SUBCASE("a node has exited") {
+    story.history.exits = {{5, "node 1 has exited"}};
+    CHECK(conclusion(story) == Conclusion::violated);
+    CHECK(story.broken() == "exit");
+  }
+}
+
+TEST_CASE("verify: a violation has only the operations that show it, and counts once for a key") {
+  const Story story = rounds_of_siblings(10).read({4}).read({4});
+  const Verdict verdict = *judge(story.history);
+  REQUIRE(verdict.violations == 1);
+  const auto& all = story.history.operations;
+  CHECK(verdict.examples.at(0).operations == std::vector{&all[6], &all[8], &all[21]});
+  CHECK(text_of(story.history, verdict).contains("write 5 over [4]"));
+}
+
+TEST_CASE("verify: a fault gets the longest pause that it overlaps") {
+  Story story(Workload::siblings);
+  story.read({}).read({}).ends(Outcome::failed).read({}).ends(Outcome::failed).read({}).read({});
+  story.history.faults = {{.start = 25, .end = 30}, {.start = 85, .end = 95}};
+  const Verdict verdict = *judge(story.history);
+  CHECK(verdict.pauses.longest.length == 60);
+  CHECK(verdict.pauses.of_faults[0].length == 55);
+  CHECK(verdict.pauses.of_faults[1].length == 15);
+  CHECK(verdict.timeline.intervals.at(0).succeeded == 3);
+  CHECK(verdict.timeline.intervals.at(0).failed == 2);
+}
+
+TEST_CASE("verify: an impossible history is refused") {
+  CHECK(Story(Workload::sets).write(1).write(1).broken().contains("the same value"));
+  CHECK(Story(Workload::sets).then({.part = 1}).broken().contains("impossible"));
+  CHECK(Story(Workload::bank).write(1, {0, 5}).broken().contains("impossible"));
+  CHECK(Story(Workload::linearizable).write(0).broken().contains("impossible"));
+  CHECK(!judge(History{}).has_value());
+}
+
+History history_with_everything() {
+  Story story = rounds_of_siblings(2).write(3).is_weak().write(4).ends(Outcome::unknown);
+  story.history.operations.back().error = ErrorCode::unknown_outcome;
+  story.read({foreign_value});
+  History history = story.history;
+  history.seed = ~std::uint64_t{0};
+  history.parts.push_back({Workload::staleness, "<script>", true, true, "<script>"});
+  history.faults = {{FaultKind::cut, "<script>", 1, 2}};
+  history.exits = {{3, "<script>\n\"two lines\""}};
+  history.troubles = {"<script>"};
+  return history;
+}
+
+TEST_CASE("verify: a saved history is read back whole, or not at all") {
+  const History history = history_with_everything();
+  std::ostringstream out;
+  write_history(out, history);
+  const std::string text = out.str();
+  const auto read = [](const std::string& bytes) {
+    std::istringstream in(bytes);
+    return read_history(in, "file");
+  };
+  CHECK((read(text).value() == history));
+  for (std::size_t size = 0; size + 1 < text.size(); ++size) {
+    REQUIRE(!read(text.substr(0, size)).has_value());
+  }
+  CHECK(read(text + "{}\n").error().message.starts_with("file:10: "));
+  for (const char* wrong : {"-1", "4294967296", "0.5", "null", "\"0\""}) {
+    std::string changed = text;
+    changed.replace(text.find("\"key\":0") + 6, 1, wrong);
+    CHECK(read(changed).error().message.starts_with("file:2: "));
+  }
+}
+
+TEST_CASE("verify: the page escapes every text of a history") {
+  const History history = history_with_everything();
+  const std::string page = html_of(history, *judge(history));
+  CHECK(page.contains("&lt;script&gt;"));
+  CHECK(!page.contains("<script"));
+}
+
+}  // namespace
+}  // namespace coterie::bench::verify
