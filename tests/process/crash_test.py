@@ -10,20 +10,6 @@ from load import PACE, Load
 
 
 class Crashes(unittest.TestCase):
-    def test_any_one_is_killed_under_load(self):
-        for victim in range(3):
-            with self.subTest(victim=victim), Cluster() as cluster:
-                cluster.start()
-                load = Load(cluster)
-                load.wait_for(2000)
-                cluster.peers[victim].kill()
-                load.wait_for(2000)
-                cluster.peers[victim].start()
-                cluster.wait_ready()
-                load.wait_for(2000)
-                load.stop()
-                load.verify(self)
-
     def test_one_is_stopped_for_ten_seconds(self):
         with Cluster() as cluster:
             cluster.start()

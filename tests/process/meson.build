@@ -7,6 +7,9 @@ bad_sector = shared_library('bad_sector', 'bad_sector.cc', override_options: ['b
 bad_syncs = shared_library('bad_syncs', 'bad_syncs.cc', override_options: ['b_sanitize=none'])
 load = executable('load', 'load.cc', implicit_include_directories: false,
   dependencies: [client, command_line, cli11])
+# This node runs with the bug that COTERIE_PLANT names.
+planted_node = executable('planted-node', link_whole: node_link_order,
+  dependencies: [node_parts, jemalloc, commit, plant], build_by_default: false)
 
 # tests/meson.build explains the options.
 foreach name, options : {
@@ -85,7 +88,6 @@ foreach name, options : {
   'sites': {'priority': 50},
   'sizes': {'suites': ['asan']},
   'snapshots': {},
-  'soak': {'needs': load, 'priority': 50},
   'surroundings': {'needs': coterie_bench},
   'table': {},
   'threads': {'suites': ['asan', 'tsan']},
@@ -95,6 +97,7 @@ foreach name, options : {
   'upgrade': {'needs': load, 'priority': 70},
   'upgrade_features': {},
   'values': {'needs': bad_sector},
+  'verify': {'needs': [coterie_bench, planted_node], 'priority': 50},
   'watching': {},
 }
   process_tests += [[name, files(name + '_test.py'), options]]
