@@ -45,12 +45,16 @@ Result<void> Faults::run() {
   std::vector<FaultKind> kinds = parts_.settings.local->faults;
   if (kinds.empty()) wait(until - parts_.recorder.now());
   Result<void> done;
-  for (std::size_t count = 0; done && !kinds.empty() && wait(draw_time(1, 2.5)); ++count) {
+  Micros calm = draw_time(1, 2.5);
+  for (std::size_t count = 0; done && !kinds.empty() && wait(calm); ++count) {
     if (count >= kinds.size() && parts_.recorder.now() >= until) break;
     if (count % kinds.size() == 0) shuffle(kinds, random_);
     poll_change();
     const FaultKind kind = kinds[count % kinds.size()];
-    done = kind == FaultKind::join || kind == FaultKind::remove ? change_ring(kind) : disturb(kind);
+    const bool changes_ring = kind == FaultKind::join || kind == FaultKind::remove;
+    done = changes_ring ? change_ring(kind) : disturb(kind);
+    // A change with so little data ends quickly, so the next fault must come soon to meet it.
+    calm = changes_ring ? draw_time(0, 0.8) : draw_time(1, 2.5);
   }
   auto restored = parts_.cluster.restore();
   return done ? restored : done;
