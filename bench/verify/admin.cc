@@ -17,6 +17,7 @@ using Json = nlohmann::json;
 constexpr auto bucket_order_timeout = std::chrono::seconds(30);
 constexpr auto bucket_order_pause = std::chrono::milliseconds(300);
 constexpr const char* orders_path = "/v1/changes";
+constexpr const char* indexes_path = "/v1/indexes";
 constexpr const char* short_ring_path = "/v1/ring?partition=0";
 
 /// Sends a GET, or a POST if there is an order. Errors: `unavailable` if another attempt may
@@ -37,6 +38,10 @@ Result<Json> ask(const Ports& ports, const std::string& path, const Json& order 
     Json document = Json::parse(answer->body, nullptr, false);
     if (!document.is_object()) return fail(ErrorCode::refused, text + " is no admin port");
     if (answer->status == 200) return document;
+    // The node's own message would list all paths that it knows.
+    if (answer->status == 404 && path == indexes_path) {
+      return fail(ErrorCode::refused, "the node at " + text + " knows no indexes");
+    }
     return fail(ErrorCode::refused, admin_tool::error_text(answer->body));
   }
   return fail(ErrorCode::unavailable, why);
@@ -114,7 +119,7 @@ Result<void> Admin::create_bucket(const std::string& name, BucketKind kind) cons
            {"name", tag_index},
            {"fields", Json::array({tag_index})},
            {"terms", "hashed"}};
-  return order_for_bucket(ports_, name, "/v1/indexes", order, [](const Json& bucket) {
+  return order_for_bucket(ports_, name, indexes_path, order, [](const Json& bucket) {
     return bucket.contains("indexes") && !bucket.at("indexes").empty();
   });
 }
@@ -126,7 +131,7 @@ bool Admin::are_indexes_ready(const std::string& prefix) const {
              index.at("state") == "ready";
     });
   };
-  return ask_for(ports_, "/v1/indexes", are_ready).value_or(false);
+  return ask_for(ports_, indexes_path, are_ready).value_or(false);
 }
 
 Result<void> Admin::delete_bucket(const std::string& name) const {
