@@ -22,7 +22,7 @@ inline constexpr std::size_t session_demand_bytes = 4096;
 /// other nodes have probably passed it by then, too.
 inline constexpr std::chrono::milliseconds session_slack{5000};
 /// A get waits this long for a majority to store its result. Then it answers without one.
-inline constexpr std::chrono::milliseconds session_spread_patience{250};
+inline constexpr std::chrono::milliseconds session_spread_timeout{250};
 
 /// A shard moves its horizons for this long after the last request of a session.
 inline constexpr std::chrono::seconds horizon_demand_time{60};

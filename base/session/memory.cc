@@ -135,7 +135,7 @@ Memory::Entries::iterator Memory::erase(Entries::iterator entry) {
 /// Lets a floor hold for its bucket, then for all buckets, and at last for all sites.
 void Memory::widen(const Place& place) {
   const auto entry = entries_.find(place);
-  Floor floor = std::move(entry->second.floor);
+  Floor floor = entry->second.floor;
   erase(entry);
   if (is_planted("forgotten floor is dropped")) return;
   if (place.scope.bucket == 0) floor.holders = Holders::some_owner();

@@ -162,16 +162,6 @@ Result<Message> decode_in(const SessionUse& session, BytesView body) {
   return reply;
 }
 
-const Session* session_of(const Call::Request& request) {
-  const auto in_options = [](const auto& call) -> const Session* {
-    if constexpr (requires { call.options.session; }) {
-      if (call.options.session) return &call.options.session;
-    }
-    return nullptr;
-  };
-  return std::visit(in_options, request);
-}
-
 Bytes encode_scan(const ScanCall& scan, BucketId bucket, const wire::Envelope& envelope,
                   BytesView demand) {
   const wire::SortKeyRange bounds = bounds_of(scan.range);
@@ -577,15 +567,12 @@ Result<void> check_bucket(const Call::Request& request, const Bucket& bucket) {
                   "from `cluster-admin bucket create NAME --resolver merge`");
 }
 
-Result<void> check_features(const Call::Request& request, std::uint64_t features) {
+Result<void> check_features(const Call& call, std::uint64_t features) {
+  const Call::Request& request = call.request;
   if (std::holds_alternative<FindCall>(request) && (features & wire::indexes_feature) == 0) {
     return needs_newer_nodes("answer queries");
   }
-  if ((features & wire::sessions_feature) == 0) {
-    const auto* get = std::get_if<GetCall>(&request);
-    const bool has_floor = get != nullptr && !get->options.at_least.version().empty();
-    if (has_floor || session_of(request) != nullptr) return lacks_sessions();
-  }
+  if ((features & wire::sessions_feature) == 0 && has_floors(call)) return lacks_sessions();
   if ((features & wire::ranges_feature) != 0) return {};
   if (std::holds_alternative<RemoveRangeCall>(request)) return needs_newer_nodes("delete a range");
   const auto* scan = std::get_if<ScanCall>(&request);
@@ -599,26 +586,6 @@ Result<void> bind_scan(Call::Request& request, const Epoch& epoch, const Bucket&
   scan->order = wire::key_order(epoch, bucket.id);
   if (scan->cursor_order == 0 || scan->cursor_order == scan->order) return {};
   return std::unexpected(wire::cursor_of_another_order());
-}
-
-BytesView demand_of(Call& call, BucketId bucket) {
-  const Session* session = session_of(call.request);
-  if (session == nullptr) return {};
-  const auto scope_of = [bucket](const auto& asked) {
-    if constexpr (requires { asked.write.key; }) {
-      return session::Scope::of_key(bucket, asked.write.key.partition_key,
-                                    asked.write.key.sort_key);
-    } else if constexpr (requires { asked.key; }) {
-      return session::Scope::of_key(bucket, asked.key.partition_key, asked.key.sort_key);
-    } else if constexpr (requires { asked.range; }) {
-      return session::Scope::of_range(bucket, asked.range.partition_key);
-    } else if constexpr (requires { asked.query; }) {
-      return session::Scope::of_range(bucket, asked.query.partition_key);
-    } else {
-      return session::Scope();
-    }
-  };
-  return call.session.demand(*session, std::visit(scope_of, call.request));
 }
 
 Bytes encode(const Call::Request& request, BucketId bucket, const wire::Envelope& envelope,

@@ -33,7 +33,7 @@ void note_ring(Call& call, const Epoch& epoch, BucketId bucket);
 [[nodiscard]] Result<void> check_bucket(const Call::Request& request, const Bucket& bucket);
 /// Refuses a request that a node with these feature bits does not support. That node would misread
 /// the request or close the connection. Error: `unsupported_version`.
-[[nodiscard]] Result<void> check_features(const Call::Request& request, std::uint64_t features);
+[[nodiscard]] Result<void> check_features(const Call& call, std::uint64_t features);
 /// Notes the order of the bucket in a scan. Refuses a cursor that belongs to another order.
 [[nodiscard]] Result<void> bind_scan(Call::Request& request, const Epoch& epoch,
                                      const Bucket& bucket);
@@ -46,8 +46,6 @@ struct PutAttempt {
 [[nodiscard]] Bytes encode(const Call::Request& request, BucketId bucket,
                            const wire::Envelope& envelope, const PutAttempt& attempt = {},
                            BytesView demand = {});
-/// Returns the floors that the call's session has for it, or nothing if it has no session.
-[[nodiscard]] BytesView demand_of(Call& call, BucketId bucket);
 /// Identifies a request to a linearizable bucket. If the client sends a change again, the nodes
 /// recognize it by its id and do not execute it twice.
 struct ChangeName {

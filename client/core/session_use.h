@@ -21,4 +21,10 @@ class SessionUse {
   std::optional<session::Memory::Asked> asked_;
 };
 
+struct Call;
+/// Returns true if the call belongs to a session, or is a get with GetOptions::at_least.
+[[nodiscard]] bool has_floors(const Call& call);
+/// Returns the floors that the call's session has for it, or nothing if it has no session.
+[[nodiscard]] BytesView demand_of(Call& call, BucketId bucket);
+
 }  // namespace coterie::client

@@ -162,6 +162,8 @@ paths:
       responses:
         "200":
           description: The change is made.
+          headers:
+            Coterie-Session: {$ref: "#/components/headers/Session"}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Changed"}}
         default: {$ref: "#/components/responses/Failure"}

@@ -67,7 +67,7 @@ class RangeRemoval : public std::enable_shared_from_this<RangeRemoval> {
       return stop(in_time.error());
     }
     if (auto noted = note(page.receipt); !noted) return stop(noted.error());
-    if (receipt_) delete_demand_ = demand_for_deletes();
+    if (receipt_) delete_demand_ = demand_for_deletes(*session::decode_receipt(page.receipt));
     cursor_ = page.cursor;
     if (!page.entries.empty()) next_ = page.entries.back().sort_key;
     // The cursor may be further than the last entry, because the scan skips dead records.
@@ -121,9 +121,9 @@ class RangeRemoval : public std::enable_shared_from_this<RangeRemoval> {
 
   /// The context of a delete names what it removes. But in a merging bucket, the coordinator can
   /// only remove elements that it has, so it must first get those of the page.
-  [[nodiscard]] Bytes demand_for_deletes() const {
+  [[nodiscard]] Bytes demand_for_deletes(const session::Receipt& page) const {
     session::Demand demand{.epoch = 0};
-    if (is_merging_ && !receipt_->is_everywhere) demand.floors.push_back(receipt_->floor);
+    if (is_merging_ && !page.is_everywhere) demand.floors.push_back(page.floor);
     return encode(demand);
   }
 

@@ -13,11 +13,15 @@
 #include "base/wire/stretched.h"
 #include "node/registers/large_change_limits.h"
 #include "node/service/local_client_limits.h"
+#include "node/service/session_checks.h"
 
 namespace coterie::service {
 namespace {
 
 constexpr std::size_t request_slots = std::size_t{1} << coordinator::Slab<int>::slot_bits;
+
+/// While nodes are lost, a request of a session or with a context is refused after this many tries.
+constexpr unsigned floor_tries = 3;
 
 std::uint32_t whole_ms(Duration duration) {
   return static_cast<std::uint32_t>(std::chrono::ceil<std::chrono::milliseconds>(duration).count());
@@ -355,6 +359,13 @@ void RetryingClient::on_error(std::uint64_t id, Error error) {
   // A node that does not know a bucket may learn of it soon, but a deleted bucket never returns.
   if (error.code == ErrorCode::unknown_bucket && parts_.service.was_deleted(bucket_of(pending))) {
     error.message = "the bucket was deleted, or replaced by a restore";
+  } else if (error.code == ErrorCode::unavailable && pending.tries >= floor_tries &&
+             pending.plain &&
+             std::visit([](const auto& typed) { return has_floors(typed); },
+                        pending.plain->request()) &&
+             !parts_.service.quorums().lost(now).empty()) {
+    // The owners that this node has lost may be those that the request needs.
+    error.message += "; try another node";
   } else if (may_pass_soon(error.code) && age + pause < stretched(limits::local_retry_time) &&
              (pending.call.not_after_ms == 0 || pause < time_left(pending.call))) {
     if (pending.call.essential_bytes != 0 && age >= stretched(limits::local_try_time)) {

@@ -14,6 +14,7 @@
 #include "node/service/backup_range.h"
 #include "node/service/put_checks.h"
 #include "node/service/range_checks.h"
+#include "node/service/session_checks.h"
 #include "ring/bucket_kinds.h"
 #include "storage/records/key.h"
 
@@ -68,15 +69,6 @@ bool is_write(const Request& request) {
 template <class Read>
 wire::Sloppy sloppy_of(const Read& read) {
   return read.session.empty() ? read.sloppy : wire::Sloppy::no;
-}
-
-template <class Request>
-bool has_floors(const Request& request) {
-  if constexpr (std::is_same_v<Request, wire::Get>) {
-    if (!request.at_least.empty()) return true;
-  }
-  if constexpr (requires { request.session; }) return !request.session.empty();
-  return false;
 }
 
 }  // namespace

@@ -323,8 +323,8 @@ class SideBySide(unittest.TestCase):
                           "native get, 16 in progress"])
 
     def test_sessions_are_measured_beside_plain_reads(self):
-        self.assertIn("R = 1 in sessions", self.rows("sessions", "--duration", "0.3", "--records",
-                                                     "1000", "--keys", "zipfian"))
+        rows = self.rows("sessions", "--duration", "0.3", "--records", "1000", "--keys", "zipfian")
+        self.assertGreater(float(rows["R = 1 in sessions"][0]), 0)
 
     def test_merging_measures_additions_and_sets(self):
         rows = self.rows("merging", "--duration", "0.3", "--records", "1000", "--members", "10")

@@ -26,17 +26,27 @@ class WithNodes(unittest.TestCase):
 
     def at(self, number, kind="siblings", connect=coterie.Client, **options):
         """Returns a bucket with R = 1 at one node. It is in the session unless `options` differ."""
-        client = self.enterContext(connect(self.nodes.address(number), discover=False, timeout=4))
+        client = self.enterContext(connect(self.nodes.address(number), discover=False, timeout=3))
         return client.bucket(kind, **{"r": 1, "session": self.session} | options)
 
     def cut(self, side):
         self.nodes.local(f"cut {side}")
         self.addCleanup(self.nodes.local, "heal")
 
+    def refuses(self, words, call):
+        """A node keeps trying, and the call times out, until the node has noticed the cut."""
+        wait_until(lambda: words in self.refusal_of(call), f"a refusal with: {words}")
+
+    def refusal_of(self, call):
+        with self.assertRaises(coterie.Unavailable) as caught:
+            call()
+        return caught.exception.message
+
     def extra_requests(self):
         total = 0
         for number in range(1, len(self.nodes.nodes) + 1):
-            with urllib.request.urlopen(f"http://{self.nodes.address(number, 'admin')}/metrics") as page:
+            url = f"http://{self.nodes.address(number, 'admin')}/metrics"
+            with urllib.request.urlopen(url) as page:
                 total += sum(map(int, re.findall(r"^coterie_session_\S+ (\d+)$",
                                                  page.read().decode(), re.M)))
         return total
@@ -58,14 +68,12 @@ class OneSite(WithNodes):
         contexts = {kind: self.at(1, kind).put(self.key, "new").context for kind in KINDS}
         self.session = coterie.Session(self.session.token)
         for kind in KINDS:
-            plain = self.at(3, kind, session=None, timeout=1)
+            plain = self.at(3, kind, session=None)
             self.assertEqual(plain.get(self.key).text, "old")
-            with self.assertRaisesRegex(coterie.Unavailable, "must not read older data"):
-                self.at(3, kind, timeout=1).get(self.key)
-            with self.assertRaisesRegex(coterie.Unavailable, "must not read older data"):
-                list(self.at(3, kind, timeout=1).range(self.key))
-            with self.assertRaisesRegex(coterie.Unavailable, "version of the request's context"):
-                plain.get(self.key, at_least=contexts[kind])
+            self.refuses("must not read older data", lambda: self.at(3, kind).get(self.key))
+            self.refuses("must not read older data", lambda: list(self.at(3, kind).range(self.key)))
+            self.refuses("version of the request's context",
+                         lambda: plain.get(self.key, at_least=contexts[kind]))
             self.assertEqual(self.at(2, kind, async_client).get(self.key).text, "new")
 
     def test_a_weak_write_is_read_at_all_nodes_by_gets_ranges_batches_and_queries(self):
@@ -74,14 +82,12 @@ class OneSite(WithNodes):
         self.at(1, "lww", w=1).put(self.key, json.dumps({"tag": self.key}))
         version = self.at(1, "merge", w=1).change(
             self.key, [coterie.Operation.add_member("tea")]).version
-        with self.assertRaisesRegex(coterie.Unavailable, "needs all owners"):
-            list(self.at(2, "lww", timeout=3).find("by_tag", self.key))
-        with self.assertRaisesRegex(coterie.Unavailable, "needs all owners"):
-            self.at(2, "merge", timeout=1).remove_members(self.key, "tea")
-        with self.assertRaises(coterie.Unavailable):
-            self.at(2, "merge", session=None, timeout=1).get(self.key, at_least=version)
-        self.assertIsInstance(self.at(2, "lww", timeout=1).batch([coterie.Request.get(self.key)])[0],
-                              coterie.Unavailable)
+        self.refuses("needs all", lambda: list(self.at(2, "lww").find("by_tag", self.key)))
+        self.refuses("needs all", lambda: self.at(2, "merge").remove_members(self.key, "tea"))
+        self.refuses("context",
+                     lambda: self.at(2, "merge", session=None).get(self.key, at_least=version))
+        result, = self.at(2, "lww").batch([coterie.Request.get(self.key)])
+        self.assertIsInstance(result, coterie.Unavailable)
         self.nodes.local("heal")
         self.assertEqual(self.at(2, "lww").find_count("by_tag", self.key), 1)
         self.assertEqual(self.at(3, "merge").remove_members(self.key, "tea"), 1)
@@ -93,8 +99,7 @@ class OneSite(WithNodes):
         self.cut(3)
         for kind in KINDS:
             self.assertEqual(self.at(1, kind).delete_range(self.key), 3)
-            with self.assertRaises(coterie.Unavailable):
-                self.at(3, kind, timeout=1).get(self.key, sort_key="b")
+            self.refuses("older data", lambda: self.at(3, kind).get(self.key, sort_key="b"))
             self.assertEqual(self.at(2, kind).count(self.key), 0)
 
     def test_a_full_token_stays_right_and_gets_cheap_and_short_again(self):
@@ -106,12 +111,23 @@ class OneSite(WithNodes):
         bucket.get("another")
         self.assertIn(len(self.session.token), range(2500, 3001))
         for key in keys[::100]:
-            with self.assertRaises(coterie.Unavailable):
-                self.at(3, "lww", timeout=1).get(key)
+            self.refuses("must not read older data", lambda: self.at(3, "lww").get(key))
         self.nodes.local("heal")
         third = self.at(3, "lww")
-        self.wait_until_cheap(lambda: self.assertEqual({third.get(key).text for key in keys}, {"v"}))
+        self.wait_until_cheap(
+            lambda: self.assertEqual({third.get(key).text for key in keys}, {"v"}))
         wait_until(lambda: third.get("another") and len(self.session.token) < 60, "a short token")
+
+    def test_concurrent_batches_keep_the_token_short(self):
+        def fill(part):
+            puts = [coterie.Request.put(f"{self.key}-{part}-{at}", "v") for at in range(60)]
+            return {type(result) for result in bucket.batch(puts)}
+
+        bucket = self.at(1, "lww")
+        with concurrent.futures.ThreadPoolExecutor(24) as threads:
+            self.assertEqual(set().union(*threads.map(fill, range(48))), {coterie.Written})
+        self.assertLessEqual(len(self.session.token), 6000)
+        self.assertEqual(self.at(3, "lww").get(f"{self.key}-0-0").text, "v")
 
     def test_bad_tokens_are_refused(self):
         for token in ("", "a b", "x\r\nEvil: 1"):
@@ -134,8 +150,7 @@ class TwoSites(WithNodes):
         for number, key in enumerate(keys):
             self.assertEqual(east[(number + 1) % 3].get(key).text, "east")
         self.assertEqual(east[0].count(keys[0]), 1)
-        with self.assertRaisesRegex(coterie.Unavailable, "changed sites"):
-            self.at(4, "lww", timeout=1).get(keys[0])
+        self.refuses("changed sites", lambda: self.at(4, "lww").get(keys[0]))
         self.nodes.local("heal")
         west = self.at(4, "lww")
         self.wait_until_cheap(

@@ -745,8 +745,8 @@ class Sessions(WithCluster):
         self.assertEqual(self.in_session("DELETE", keys, key="k").json["deleted"], 1)
         self.gives(204, self.in_session("DELETE", key))
         changed = self.in_session("POST", key_path("sets", "k"), {"operations": [{"op": "read"}]})
-        self.gives("not_found", self.http.send("GET", key_path("sets", "k"), r=1,
-                                               headers={"Coterie-At-Least": changed.json["version"]}))
+        at_least = {"Coterie-At-Least": changed.json["version"]}
+        self.gives("not_found", self.http.send("GET", key_path("sets", "k"), None, at_least, r=1))
         before = self.token
         self.gives(204, self.in_session("PUT", key_path("ordered", "k"), "v"))
         self.assertEqual(self.token, before)

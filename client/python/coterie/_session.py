@@ -11,7 +11,7 @@ import time
 import urllib.parse
 import warnings
 from collections.abc import Awaitable, Callable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 import httpx
@@ -66,8 +66,8 @@ class Call:
     is_anonymous: bool = False
     #: If true, the call asks an index. All nodes refuse it while that index is being built.
     is_query: bool = False
-    #: Returns the token of the call's session. A call that has waited for its turn gets a newer one.
-    token: Callable[[], str] | None = None
+    #: Returns the token of the call's session, just before each attempt.
+    token: Callable[[], Awaitable[str]] | None = None
 
 
 @dataclass(frozen=True)
@@ -302,6 +302,8 @@ class Session:
         sends_password = "Authorization" in self._headers and not call.is_anonymous
         if sends_password and not self._nodes.is_confirmed(url):
             await self._check_identity(url, attempts)
+        if call.token is not None:
+            call = replace(call, headers={**call.headers, "Coterie-Session": await call.token()})
         request = self._request(url, call, attempts)
         try:
             got = await self.io.send(request)
@@ -337,8 +339,6 @@ class Session:
         if call.is_short:
             total = min(total, connect + silence)
         headers = {**self._headers, **call.headers}
-        if call.token is not None:
-            headers["Coterie-Session"] = call.token()
         if call.is_anonymous:
             headers.pop("Authorization", None)
         return Outgoing(url, call.method, call.path + (query and "?" + query), headers, call.body,

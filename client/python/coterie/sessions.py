@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import dataclasses
 import re
 import threading
@@ -12,6 +13,8 @@ from .errors import Error, invalid
 
 _HEADER = "Coterie-Session"
 _NEW = "none"
+#: A node answers with at most half as many characters. Proxies commonly allow 8 KiB for a header.
+_JOINED_MOST = 6000
 
 
 class Session:
@@ -25,7 +28,7 @@ class Session:
         """Begins a session, or continues the one whose `token` this is."""
         if not isinstance(token, str):
             raise TypeError(f"a session's token is a str, not {type(token).__name__}")
-        if not re.fullmatch(r"[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)*", token):
+        if not re.fullmatch(r"[\w-]{1,500}(\.[\w-]{1,500})*", token, re.ASCII):
             raise invalid("the session's token is damaged; pass `Session.token` on unchanged")
         self._lock = threading.Lock()
         self._parts = _parts_of(token)
@@ -50,15 +53,29 @@ class InSession(_session.Session):
         self._connections, self._state = connections, session
 
     async def send(self, call: Call, timeout: float | Deadline) -> Answer:
-        answer = await self._connections.send(dataclasses.replace(call, token=self._token), timeout)
+        deadline = timeout if isinstance(timeout, Deadline) else Deadline(timeout)
+        with_token = dataclasses.replace(call, token=lambda: self._short_token(deadline))
+        answer = self._take(await self._connections.send(with_token, deadline))
+        with contextlib.suppress(Error):  # the next call tries again
+            await self._short_token(deadline)
+        return answer
+
+    def _take(self, answer: Answer) -> Answer:
         if _HEADER not in answer.headers:
-            raise Error("unsupported_version", f"{answer.url} has served the call outside its "
-                        "session; upgrade that node, or let the proxy pass on the header " + _HEADER)
+            raise Error("unsupported_version",
+                        f"{answer.url} has served the call outside its session; upgrade that node, "
+                        f"or let the proxy pass on the header {_HEADER}")
         self._state._advance(answer.sent_token, answer.headers[_HEADER])
         return answer
 
-    def _token(self) -> str:
-        return self._state.token
+    async def _short_token(self, deadline: Deadline) -> str:
+        """The answers of concurrent calls add up, so a node must shorten the token now and then."""
+        while len(token := self._state.token) > _JOINED_MOST:
+            piece = token[:token.rindex(".", 0, _JOINED_MOST)]
+            call = Call("GET", "/v1/buckets", headers={_HEADER: piece}, is_repeatable=True,
+                        is_urgent=True)
+            self._take(await self._connections.send(call, deadline))
+        return token
 
 
 def _parts_of(token: str) -> set[str]:

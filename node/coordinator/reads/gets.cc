@@ -231,7 +231,10 @@ Bytes Gets::receipt_for(const Operation& operation, const Record& record, const 
   receipt.is_everywhere = !needs_floor;
   receipt.supersedes = true;
   if (needs_floor) receipt.floor.dots = floor_dots(record, operation.resolver);
-  if (spread) parts_.spread.add(operation.key, operation.result.digest);
+  // What only the session claims to know must not reach other sessions.
+  if (needs_floor && site_majority(operation.owners.groups).is_reached(operation.holders())) {
+    parts_.spread.add(operation.key, operation.result.digest);
+  }
   return encode(receipt);
 }
 
@@ -669,7 +672,7 @@ void Gets::begin_repair(std::uint64_t id, Operation& operation, const Now& now) 
   }
   if (operation.floors && operation.floors->is_session() && !is_everywhere(operation) &&
       !is_spread(operation, operation.result.decoded())) {
-    operation.spreads_until = now.time + std::min<Duration>(limits::session_spread_patience,
+    operation.spreads_until = now.time + std::min<Duration>(limits::session_spread_timeout,
                                                             (operation.deadline - now.time) / 4);
   }
   advance_repair(id, operation, now);

@@ -24,11 +24,13 @@ void PageRepair::send(Parts& parts, const Start& start, const Merged& merged, st
                                  .generation = start.generation};
   const Tag tag = make_tag(
       {.operation = start.scan, .kind = Kind::scan, .purpose = Purpose::repair, .owner = owner});
+  ++unanswered_[owner];
+  waiting_ |= only(owner);
   if (owner == start.plan.owners.self) {
     const auto stored =
         parts.local.merge(scope, merged.key, merged.record, start.asked.resolver, tag);
     if (!stored) return on_failed(owner);
-    if (stored->is_durable) return;
+    if (stored->is_durable) on_stored(owner);
   } else {
     const Target target{.node = start.plan.owners.nodes[owner], .tag = tag};
     const wire::ReplicaWrite write{.scope = scope,
@@ -38,10 +40,8 @@ void PageRepair::send(Parts& parts, const Start& start, const Merged& merged, st
                                                      ? wire::Durability::commit
                                                      : wire::Durability::interval,
                                    .is_repair = false};
-    if (parts.outbox.send({&target, 1}, write, start.asked.deadline) != 0) return on_failed(owner);
+    if (parts.outbox.send({&target, 1}, write, start.asked.deadline) != 0) on_failed(owner);
   }
-  ++unanswered_[owner];
-  waiting_ |= only(owner);
 }
 
 void PageRepair::on_stored(std::uint8_t owner) {

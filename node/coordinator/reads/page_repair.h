@@ -31,7 +31,7 @@ class PageRepair {
   PageRepair(Parts& parts, const Start& start, const std::vector<Merged>& records);
 
   void on_stored(std::uint8_t owner);
-  void on_failed(std::uint8_t owner) { hoped_for_ &= ~only(owner); }
+  void on_failed(std::uint8_t owner) { hoped_for_ &= ~(waiting_ & only(owner)); }
   [[nodiscard]] bool is_done() const { return majority_.is_reached(hoped_for_ & ~waiting_); }
   [[nodiscard]] bool has_failed() const { return !majority_.is_reached(hoped_for_); }
 

@@ -2,22 +2,16 @@
 
 #include <algorithm>
 #include <optional>
-#include <span>
 #include <string>
 #include <utility>
 
 #include "base/codec.h"
 #include "base/limits.h"
-#include "base/planted.h"
 #include "node/coordinator/common/asked_quorum.h"
 #include "node/coordinator/common/move_on.h"
-#include "node/coordinator/common/visible.h"
 #include "node/coordinator/reads/backup_page.h"
 #include "node/coordinator/reads/scan_range.h"
-#include "node/registers/flush.h"
 #include "storage/records/key.h"
-#include "storage/records/register.h"
-#include "storage/records/versions.h"
 
 namespace coterie::coordinator {
 
@@ -41,117 +35,35 @@ BytesView reach_of(BytesView stated, const std::vector<LocalScan::Entry>& entrie
   return stated.empty() && !entries.empty() ? BytesView(entries.back().key) : stated;
 }
 
-/// Removes the values from the entries if the scan asks only for keys or a count.
-void reshape(std::span<wire::ScanEntry> entries, wire::RangeShape shape) {
-  if (shape == wire::RangeShape::records) return;
-  for (wire::ScanEntry& entry : entries) {
-    for (wire::SiblingView& sibling : entry.siblings) sibling.value = {};
-  }
-}
-
 Error being_flushed() {
   return {.code = ErrorCode::unavailable, .message = "the database is being flushed"};
 }
 
-/// About how many bytes an entry or a sibling takes in a frame, apart from its keys, context and
-/// value. Counting these bytes keeps a scan page below limits::siblings_a_frame siblings, even if
-/// all their values are empty.
-constexpr std::size_t table_bytes = 48;
-static_assert(limits::scan_page_bytes / table_bytes < limits::siblings_a_frame);
-
-std::size_t bytes_of(const wire::ScanEntry& entry) {
-  std::size_t bytes = entry.partition_key.size() + entry.sort_key.size() + entry.context.size();
-  for (const wire::SiblingView& sibling : entry.siblings) bytes += sibling.value.size();
-  return bytes + table_bytes * (1 + entry.siblings.size());
-}
-
 }  // namespace
 
-void Scans::Operation::reset() {
-  for (Page& page : pages) {
-    page.read = Read::idle;
-    page.is_counted = false;
-    page.is_truncated = false;
-    page.is_second = false;
-  }
-  held_bytes = 0;
-  is_stale = false;
-  repair.reset();
-  last_error.clear();
-}
-
-transition::Places Scans::Operation::answered() const {
-  return owners.places_where(
-      [this](std::size_t place) { return pages[place].read == Read::answered; });
-}
-
-transition::Places Scans::Operation::hoped_for() const {
-  return owners.places_where([this](std::size_t place) {
-    return pages[place].read != Read::idle && pages[place].read != Read::failed;
-  });
-}
-
-/// Returns true if the page's keys are in order and within the range. A truncated page must also
-/// cover at least one key.
-bool Scans::Operation::is_well_formed(const Page& page) const {
-  const auto is_inside = [this](BytesView key) {
-    return key >= unread.from && (unread.to.empty() || key < unread.to);
-  };
-  if (page.is_truncated && (page.reach.empty() || !is_inside(page.reach))) return false;
-  if (page.entries.empty()) return true;
-  const auto is_out_of_order = [this](const auto& one, const auto& next) {
-    return !is_before(one.key, next.key);
-  };
-  const BytesView last = page.entries.back().key;
-  return std::ranges::adjacent_find(page.entries, is_out_of_order) == page.entries.end() &&
-         is_inside(page.entries.front().key) && is_inside(last) &&
-         !(page.is_truncated && is_before(page.reach, last));
-}
-
-std::optional<BytesView> Scans::Operation::next_key(std::optional<BytesView> reach) const {
-  std::optional<BytesView> key;
-  for (const Page& page : pages) {
-    if (page.read != Read::answered || page.next == page.entries.size()) continue;
-    const BytesView next = page.entries[page.next].key;
-    if (!key || is_before(next, *key)) key = next;
-  }
-  return key && reach && is_before(*reach, *key) ? std::nullopt : key;
-}
-
-bool Scans::Operation::may_lack(BytesView key) const {
-  return std::ranges::any_of(pages, [key](const Page& page) {
-    return page.read == Read::answered && page.lacks_dead &&
-           (page.next == page.entries.size() || page.entries[page.next].key != key);
-  });
-}
-
-bool Scans::Operation::is_everywhere() const {
-  return floors->standing().is_everywhere && pages[owners.self].read == Read::answered;
-}
-
-void Scans::Operation::note_silence(Instant now) {
-  const auto is_awaited = [this](std::size_t place) {
-    return pages[place].read == Read::asked || pages[place].read == Read::durable;
-  };
-  owners.waited_in_vain(is_awaited, waits, now);
-}
-
-void Scans::Asked::set_range(const Start& start, KeyRange rest, WallTime dead_at) {
+void Scans::set_range(Asked& asked, const Start& start, KeyRange rest, WallTime dead_at) {
   const wire::Scan& scan = start.scan;
   const auto most = static_cast<std::uint32_t>(limits::scan_page_records);
-  range = start.range;
-  unread = std::move(rest);
-  descends = scan.descends;
-  shape = scan.shape;
-  is_for_removal = scan.for_removal;
-  has_partition_key = !scan.partition_key.empty();
-  durability = start.bucket.durability;
-  dead_at_ms = static_cast<std::uint64_t>(dead_at.time_since_epoch().count());
-  limit_records = scan.limit_records == 0 ? most : std::min(scan.limit_records, most);
+  asked.range = start.range;
+  asked.unread = std::move(rest);
+  asked.descends = scan.descends;
+  asked.shape = scan.shape;
+  asked.is_for_removal = scan.for_removal;
+  asked.has_partition_key = !scan.partition_key.empty();
+  asked.durability = start.bucket.durability;
+  asked.dead_at_ms = static_cast<std::uint64_t>(dead_at.time_since_epoch().count());
+  asked.limit_records = scan.limit_records == 0 ? most : std::min(scan.limit_records, most);
+  asked.backup = scan.backup;
+  asked.bucket = start.bucket.id;
+  asked.partition = start.placement.partition;
+  asked.is_sloppy = start.placement.is_sloppy;
+  asked.resolver = start.bucket.resolver;
+  asked.is_linearizable = start.bucket.is_linearizable();
+  asked.hides_other_buckets = start.hides_other_buckets;
   // If the client's cursor points into another bucket, cut off the key in it. Otherwise a client
   // could forge cursors and discover that bucket's keys by binary search.
   if (start.hides_other_buckets && scan.backup.empty() && !scan.cursor.empty()) {
-    hide_foreign_key(unread.from, start.bucket.id);
+    hide_foreign_key(asked.unread.from, start.bucket.id);
   }
 }
 
@@ -200,16 +112,13 @@ void Scans::start(const Start& start, const Now& now) {
                    .retry_after_ms = unavailable_retry_ms});
   }
   Operation& operation = *operations_.find(*id);
-  operation.set_range(start, *std::move(unread), is_for_client ? now.wall : WallTime());
-  operation.backup = start.scan.backup;
+  set_range(operation, start, *std::move(unread), is_for_client ? now.wall : WallTime());
   operation.floors = std::move(floors);
   operation.began = now.time;
   operation.widened_to = Breadth::none;
   operation.client = start.client;
   operation.deadline = start.deadline;
   operation.waits = {.since = now.time};
-  operation.bucket = start.bucket.id;
-  operation.partition = start.placement.partition;
   operation.is_for_feed = start.scan.for_feed;
   operation.set_r(asked, start.bucket, owners);
   if (backs_up_sites) {
@@ -219,11 +128,7 @@ void Scans::start(const Start& start, const Now& now) {
     operation.renew_r(parts_.outbox, owners);
   }
   operation.plan(start.placement, owners, operation, parts_.load);
-  operation.is_sloppy = start.placement.is_sloppy;
-  operation.resolver = start.bucket.resolver;
-  operation.hides_other_buckets = start.hides_other_buckets;
   operation.flush = parts_.outbox.flush_state(start.bucket.id);
-  operation.is_linearizable = start.bucket.is_linearizable();
   if (operation.is_weak) ++parts_.counters.weak;
   if (operation.floors) read_standing(operation);
   advance(*id, operation, now);
@@ -315,9 +220,9 @@ bool Scans::ask_again(std::uint64_t id, Operation& operation) {
       if (owner == operation.owners.self) {
         parts_.local.heard_of_purge(operation.partition, purged);
       }
-      drop(operation, owner,
-           {.code = ErrorCode::unsure,
-            .message = "the copy of an owner comes from an old state of its disk"});
+      operation.drop(owner,
+                     {.code = ErrorCode::unsure,
+                      .message = "the copy of an owner comes from an old state of its disk"});
       continue;
     }
     ++parts_.counters.resends;
@@ -375,8 +280,8 @@ void Scans::ask(std::uint64_t id, Operation& operation, std::uint8_t owner) {
   const std::uint32_t refused =
       parts_.outbox.send({&target, 1}, message_to(operation, owner), operation.deadline);
   if (refused != 0) {
-    return drop(operation, owner,
-                {.code = ErrorCode::closed, .message = "an owner cannot be reached"});
+    return operation.drop(owner,
+                          {.code = ErrorCode::closed, .message = "an owner cannot be reached"});
   }
   page.is_counted = true;
   parts_.load.sent(target.node);
@@ -397,7 +302,7 @@ void Scans::scan_local(std::uint64_t id, Operation& operation) {
                                   .kind = Kind::scan,
                                   .purpose = page.is_second ? Purpose::full : Purpose::request,
                                   .owner = self}));
-  if (!local) return drop(operation, self, local.error());
+  if (!local) return operation.drop(self, local.error());
   page.entries = std::move(local->entries);
   page.is_truncated = local->is_truncated;
   page.reach = reach_of(local->reach, page.entries);
@@ -435,14 +340,15 @@ void Scans::on_answer(const TagParts& tag, NodeId from, const wire::ReplicaScanR
   page.read = Read::answered;
   take(*operation, page);
   if (reply.descends != operation->descends) {
-    drop(*operation, tag.owner,
-         {.code = ErrorCode::refused,
-          .message = "an owner runs an older version that cannot read in descending order"});
+    operation->drop(
+        tag.owner,
+        {.code = ErrorCode::refused,
+         .message = "an owner runs an older version that cannot read in descending order"});
   } else if (!operation->is_well_formed(page) || (page.lacks_dead && operation->dead_at_ms == 0)) {
     ++parts_.counters.bad_answers;
-    drop(*operation, tag.owner,
-         {.code = ErrorCode::corrupt,
-          .message = "an owner sent records in the wrong order or from another range"});
+    operation->drop(tag.owner,
+                    {.code = ErrorCode::corrupt,
+                     .message = "an owner sent records in the wrong order or from another range"});
   }
   advance(tag.operation, *operation, now);
 }
@@ -486,7 +392,7 @@ void Scans::on_error(const TagParts& tag, NodeId from, const Error& error, const
     if (!move_on(tag.operation, *operation, now)) parts_.outbox.seek_epoch(from, error.epoch);
     return;
   }
-  drop(*operation, tag.owner, error);
+  operation->drop(tag.owner, error);
   advance(tag.operation, *operation, now);
 }
 
@@ -554,7 +460,7 @@ void Scans::ask_for_all_records(std::uint64_t id, Operation& operation, BytesVie
 
 void Scans::answer(std::uint64_t id, Operation& operation, const Now& now) {
   Merged merged;
-  if (!merge(operation, merged, now)) {
+  if (!scanning::merge(parts_.roles, operation, merged, now)) {
     // The owner sent a damaged page, so treat that owner as failed.
     ++parts_.counters.bad_answers;
     return advance(id, operation, now);
@@ -657,11 +563,6 @@ Scans::Operation* Scans::find(const TagParts& tag, NodeId from) {
   return operation->owners.nodes[tag.owner] == from ? operation : nullptr;
 }
 
-void Scans::drop(Operation& operation, std::uint8_t owner, const Error& error) {
-  operation.pages[owner].read = Read::failed;
-  operation.last_error = error.message;
-}
-
 /// Returns true if the scan still waits for the answer with this `tag`. `read` is the state that
 /// the page must be in. If the page was requested twice, only the answer to the second request
 /// counts.
@@ -701,196 +602,6 @@ void Scans::release(std::uint64_t id, Operation& operation) {
   for (Page& page : operation.pages) page.entries = {};
   parts_.held_bytes -= operation.held_bytes;
   operations_.release(id);
-}
-
-/// Returns true if the next entry of each owner's page is the same record of `key`.
-bool Scans::do_agree(const Operation& operation, BytesView key) {
-  const Bytes* first = nullptr;
-  for (const Page& page : operation.pages) {
-    if (page.read != Read::answered) continue;
-    if (page.next == page.entries.size() || page.entries[page.next].key != key) return false;
-    if (first != nullptr && *first != page.entries[page.next].record) return false;
-    first = &page.entries[page.next].record;
-  }
-  return true;
-}
-
-/// Merges the records for `key` from all owners' pages into `record`, and advances the pages past
-/// that key. If a record is damaged, discards its page and returns false.
-bool Scans::merge_key(Operation& operation, BytesView key, Record& record) {
-  bool is_first = true;
-  for (std::uint8_t owner = 0; owner < operation.owners.total; ++owner) {
-    Page& page = operation.pages[owner];
-    if (page.read != Read::answered || page.next == page.entries.size()) continue;
-    const LocalScan::Entry& entry = page.entries[page.next];
-    if (entry.key != key) continue;
-    ++page.next;
-    Result<Record> theirs = decode_record(key, entry.record);
-    if (!theirs) {
-      drop(operation, owner, theirs.error());
-      return false;
-    }
-    if (const auto admitted = admits_sync(record, *theirs); !admitted) {
-      drop(operation, owner, admitted.error());
-      return false;
-    }
-    if (is_first) {
-      record = std::move(*theirs);
-    } else if (!(record == *theirs)) {
-      record = sync(record, *theirs, operation.resolver);
-    }
-    is_first = false;
-  }
-  return true;
-}
-
-/// Merges the owners' records of the key `merged.last`, and adds the result to the client's page.
-/// Returns false if an owner's record was damaged.
-bool Scans::add_record(Operation& operation, const KeyParts& parts, Merged& merged,
-                       const Now& now) {
-  const bool is_changing = operation.owners.groups.stage != Stage::stable;
-  const bool is_unsettled =
-      operation.is_for_feed && (is_changing || !do_agree(operation, merged.last));
-  const bool is_half_deleted = operation.is_for_removal && !do_agree(operation, merged.last) &&
-                               !is_planted("half deletes stay");
-  const bool differs = operation.floors && !do_agree(operation, merged.last);
-  Record record;
-  if (!merge_key(operation, merged.last, record)) return false;
-  if ((differs || (operation.floors && is_changing)) && !is_planted("page stays on a minority")) {
-    merged.records.push_back({merged.last, encode_record(merged.last, record), differs});
-  }
-  Bytes unused;
-  Bytes& shown = operation.resolver == Resolver::merge ? merged.contexts.emplace_back() : unused;
-  wire::ScanEntry entry{.partition_key = parts.partition_key,
-                        .sort_key = parts.sort_key,
-                        .siblings = visible(record, operation.resolver, now.wall, shown)};
-  if (is_unsettled) {
-    entry.siblings = {};
-  } else {
-    if (entry.siblings.empty() && !is_half_deleted) return true;
-    entry.context =
-        merged.contexts.emplace_back(context_of_read(merged.last, record, operation.resolver, now));
-  }
-  merged.entries.push_back(std::move(entry));
-  return true;
-}
-
-/// Adds the records of the register at the key `merged.last` to the client's page. Returns false if
-/// an owner's record was damaged.
-///
-/// A scan cannot return a register that is too large, has expired records, or may still be
-/// undecided among its owners. The page then gets an entry with only the partition key.
-bool Scans::add_register(Operation& operation, const KeyParts& parts, Merged& merged,
-                         const Now& now) {
-  std::optional<Register> shown;
-  bool do_all_agree = true;
-  bool has_records = false;
-  for (std::uint8_t owner = 0; owner < operation.owners.total; ++owner) {
-    Page& page = operation.pages[owner];
-    if (page.read != Read::answered) continue;
-    Result<Register> theirs;
-    if (page.next < page.entries.size() && page.entries[page.next].key == merged.last) {
-      theirs = decode_register(merged.last, page.entries[page.next++].record);
-    }
-    if (!theirs) {
-      drop(operation, owner, theirs.error());
-      return false;
-    }
-    has_records = has_records || records_in(*theirs) > 0 || theirs->marks.lock;
-    do_all_agree = do_all_agree && (!shown || shown->accepted == theirs->accepted);
-    shown = *std::move(theirs);
-  }
-  if (!has_records) return true;
-  registers::hide_flushed_keys(parts_.roles, *shown, operation.flush.flushes);
-  const auto now_ms = static_cast<std::uint64_t>(now.wall.time_since_epoch().count());
-  const auto fits = [&](const RegisterEntry& entry) {
-    return parts.partition_key.size() + entry.sort_key.size() <= limits::key_bytes &&
-           entry.value.size() <= limits::scan_page_bytes &&
-           (entry.expires_ms == 0 || entry.expires_ms > now_ms);
-  };
-  // The register's contents count as decided only if all answering owners agree on them and
-  // accepted them in the current configuration. A lock may stand for writes that are yet to come.
-  const bool is_decided = do_all_agree && !shown->marks.lock &&
-                          shown->accepted.configuration == operation.configuration;
-  if (!is_decided || shown->height > 0 || shown->entries.size() > operation.limit_records ||
-      !std::ranges::all_of(shown->entries, fits)) {
-    merged.entries.push_back({.partition_key = parts.partition_key});
-    return true;
-  }
-  for (const RegisterEntry& entry : shown->entries) {
-    ByteWriter(merged.contexts.emplace_back()).u64(entry.revision);
-    merged.entries.push_back({.partition_key = parts.partition_key,
-                              .sort_key = entry.sort_key,
-                              .context = merged.contexts.back()});
-    merged.entries.back().siblings.push_back(
-        {.value = entry.value, .expires_ms = entry.expires_ms});
-  }
-  return true;
-}
-
-/// Skips `key` in every owner's page. This is for keys of other buckets and for parts of large
-/// registers: their records may have a different format, so they must not be decoded.
-void Scans::pass(Operation& operation, BytesView key) {
-  for (Page& page : operation.pages) {
-    if (page.read != Read::answered || page.next == page.entries.size()) continue;
-    if (page.entries[page.next].key == key) ++page.next;
-  }
-}
-
-/// Merges the scan pages from all owners into `merged`. If a page is damaged, discards that page
-/// and returns false; `merged` must not be used in that case.
-bool Scans::merge(Operation& operation, Merged& merged, const Now& now) {
-  // The last key that the merged page may contain. If one owner's page was cut off after "f" and
-  // another's after "k", we must stop at "f": we have not seen the first owner's later keys.
-  std::optional<BytesView> reach;
-  for (Page& page : operation.pages) {
-    page.next = 0;
-    if (page.read != Read::answered || !page.is_truncated) continue;
-    if (!reach || operation.is_before(page.reach, *reach)) reach = page.reach;
-  }
-  merged.entries.reserve(operation.limit_records);
-  while (const std::optional<BytesView> key = operation.next_key(reach)) {
-    if (merged.entries.size() == operation.limit_records) {
-      merged.has_more = true;
-      return true;
-    }
-    const BytesView before = std::exchange(merged.last, *key);
-    const Result<KeyParts> parts = decode_key(*key);
-    if (!parts || parts->bucket != operation.bucket ||
-        (operation.is_linearizable && !parts->sort_key.empty())) {
-      pass(operation, *key);
-      continue;
-    }
-    const std::size_t known = merged.entries.size();
-    // Linearizable scans never ask again: add_register() treats a missing register as undecided.
-    if (!operation.is_linearizable && operation.may_lack(*key) &&
-        !is_planted("dead records ignored")) {
-      if (known == 0) merged.doubtful = key;
-      merged.last = before;
-      merged.has_more = true;
-      return true;
-    }
-    const bool is_sound = operation.is_linearizable ? add_register(operation, *parts, merged, now)
-                                                    : add_record(operation, *parts, merged, now);
-    if (!is_sound) return false;
-    reshape(std::span(merged.entries).subspan(known), operation.shape);
-    for (const auto& entry : std::span(merged.entries).subspan(known)) {
-      merged.bytes += bytes_of(entry);
-    }
-    const bool is_over =
-        merged.bytes > limits::scan_page_bytes || merged.entries.size() > operation.limit_records;
-    // If this key's entries do not fit, leave them for the next page. A page always keeps the
-    // entries of its first key, however large.
-    if (is_over && known > 0 && merged.entries.size() > known) {
-      merged.entries.resize(known);
-      merged.last = before;
-      merged.has_more = true;
-      return true;
-    }
-  }
-  merged.has_more = reach.has_value();
-  if (reach) merged.last = *reach;
-  return true;
 }
 
 }  // namespace coterie::coordinator

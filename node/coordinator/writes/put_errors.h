@@ -44,4 +44,13 @@ inline constexpr std::uint32_t hints_full_retry_ms = 1000;
                      "; try again with the same request id, or read the key"};
 }
 
+/// No horizon accounts for a write that lies only in the hints of fallbacks.
+[[nodiscard]] inline Error session_needs_owner() {
+  return {.code = ErrorCode::unavailable,
+          .message =
+              "no owner of the key can be reached, and the write of a session needs one; nothing "
+              "was executed",
+          .retry_after_ms = unavailable_retry_ms};
+}
+
 }  // namespace coterie::coordinator::put_errors

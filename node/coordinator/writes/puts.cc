@@ -12,7 +12,7 @@
 #include "node/coordinator/common/move_on.h"
 #include "node/coordinator/sessions/floors.h"
 #include "node/coordinator/writes/put_errors.h"
-#include "storage/records/aliases.h"
+#include "node/coordinator/writes/put_replies.h"
 #include "storage/records/versions.h"
 
 namespace coterie::coordinator {
@@ -22,20 +22,6 @@ namespace {
 using put_errors::not_executed;
 using put_errors::unavailable;
 using put_errors::unknown;
-
-/// Returns the context for the reply to a retried put. `record` is null if this node has lost it.
-/// The result is empty if the context in the client's request cannot be decoded.
-Bytes context_again(const Puts::Start& start, const Record* record,
-                    const RequestMemory::Entry& first) {
-  Result<ClientContext> before = decode_context(start.key, start.put.context);
-  if (!before || start.put.is_change) return {};
-  if (record == nullptr) {
-    name_write(before->seen, first.dot);
-    return encode_context(start.key, *before);
-  }
-  return encode_context(start.key, context_after_retry(*record, *before, first.dot, first.timestamp,
-                                                       start.bucket.resolver));
-}
 
 Durability durability_of(const wire::Put& put, const Bucket& bucket) {
   if (put.durability == wire::Durability::bucket_default) return bucket.durability;
@@ -110,13 +96,8 @@ void Puts::start(const Start& start, const Now& now) {
     return refuse(start.client, {.code = ErrorCode::expired,
                                  .message = "the deadline passed before the write began"});
   }
-  // No horizon accounts for a write that lies only in hints.
   if (!start.put.session.empty() && owners.is_self_fallback()) {
-    return refuse(start.client,
-                  {.code = ErrorCode::unavailable,
-                   .message = "no owner of the key can be reached, and the write of a "
-                              "session needs one; nothing was executed",
-                   .retry_after_ms = unavailable_retry_ms});
+    return refuse(start.client, put_errors::session_needs_owner());
   }
   if (!may_reach(w, start.placement, owners)) {
     return refuse(start.client, unavailable(w, start.placement, owners));
@@ -171,9 +152,8 @@ void Puts::mint(const Start& start, const Owners& owners, Needed w, const Now& n
   operation.dot = minted->dot;
   operation.timestamp = minted->timestamp;
   if (!start.put.session.empty()) {
-    const Result<Record> record = decode_checked_record(minted->record);
     operation.digest = digest_of_encoded(minted->record);
-    prepare_receipt(operation, start, record ? &*record : nullptr, now);
+    operation.receipt = receipt_of_put(parts_.local, start, minted->dot, minted->record, now);
   }
   replicate(*id, operation,
             {.record = minted->record,
@@ -249,7 +229,8 @@ void Puts::send_again(const Start& start, const Owners& owners, Needed w,
   operation.siblings = known.siblings;
   operation.dot = known.dot;
   operation.timestamp = known.timestamp;
-  if (!start.put.session.empty()) prepare_receipt(operation, start, nullptr, now);
+  if (!start.put.session.empty())
+    operation.receipt = receipt_of_put(parts_.local, start, known.dot, {}, now);
   operation.context = context_again(start, is_here ? &*record : nullptr, known);
   if (is_here && !start.bucket.is_merging()) {
     operation.siblings =
@@ -258,7 +239,9 @@ void Puts::send_again(const Start& start, const Owners& owners, Needed w,
   // The memory has only the number of votes, and not their sites.
   const bool has_votes = known.replicas == owners.replicas &&
                          known.votes >= (w.sites == SiteQuorum::none ? w.of_old : owners.replicas);
-  if (has_votes && satisfies(known.durability, operation.durability)) {
+  // A session needs to know which owners hold the write, so they vote again.
+  if (has_votes && satisfies(known.durability, operation.durability) &&
+      !(is_here && operation.receipt)) {
     operation.stand_ins_known = known.stand_ins;
     answer(operation);
     operations_.release(*id);
@@ -570,39 +553,18 @@ void Puts::answer(const Operation& operation, ClientHandle client, bool is_weak)
     reply.evidence.agreed = operation.votes.in(Vote::no) == 0;
     reply.evidence.hints = static_cast<std::uint16_t>(operation.hints + reply.stand_ins);
   }
-  const Bytes receipt = operation.receipt ? receipt_for(operation) : Bytes();
+  const bool is_spread =
+      operation.receipt && site_majority(operation.owners.groups).is_reached(operation.yes);
+  if (is_spread && operation.digest != 0) parts_.spread.add(operation.key, operation.digest);
+  const Bytes receipt = operation.receipt ? encode_for(*operation.receipt, is_spread) : Bytes();
   reply.receipt = receipt;
-  Bytes version;
-  if (!operation.outcomes.empty()) {
-    ClientContext named{.seen = {}, .greatest = operation.timestamp};
-    name_write(named.seen, operation.dot);
-    reply.version = version = encode_context(operation.key, named);
-  }
+  Bytes version = operation.outcomes.empty()
+                      ? Bytes()
+                      : version_of(operation.key, operation.dot, operation.timestamp);
+  reply.version = version;
   const Answering answering(parts_, operation.waits);
   parts_.outbox.reply(client, reply);
   give_back(std::move(version));
-}
-
-/// `minted` is the record that the put has made, or null for a retry.
-void Puts::prepare_receipt(Operation& operation, const Start& start, const Record* minted,
-                           const Now& now) {
-  session::Receipt& receipt = operation.receipt.emplace(
-      receipt_of(parts_.local.standing(operation.partition, {}, now.time), now, true));
-  // A write among siblings has not read its key first.
-  receipt.supersedes = start.bucket.resolver != Resolver::siblings;
-  if (minted != nullptr) receipt.floor.dots = floor_dots(*minted, start.bucket.resolver);
-  if (receipt.floor.dots.empty())
-    receipt.floor.dots = {{operation.dot.actor.value, operation.dot.sequence}};
-}
-
-Bytes Puts::receipt_for(const Operation& operation) {
-  session::Receipt receipt = *operation.receipt;
-  if (!site_majority(operation.owners.groups).is_reached(operation.yes)) {
-    receipt.floor.holders = session::Holders::some_owner();
-  } else if (operation.digest != 0) {
-    parts_.spread.add(operation.key, operation.digest);
-  }
-  return encode(receipt);
 }
 
 void Puts::give_up(Operation& operation, std::string_view why) {

@@ -148,9 +148,6 @@ class Puts {
   void settle(std::uint64_t id, Operation& operation);
   void answer(Operation& operation);
   void answer(const Operation& operation, ClientHandle client, bool is_weak);
-  void prepare_receipt(Operation& operation, const Start& start, const Record* minted,
-                       const Now& now);
-  [[nodiscard]] Bytes receipt_for(const Operation& operation);
   void give_up(Operation& operation, std::string_view why);
   void refuse(ClientHandle client, const Error& error);
   void vote(Operation& operation, std::size_t owner, Vote vote);

@@ -145,6 +145,28 @@ TEST_CASE("a session's get brings a recent record to a majority, and only once")
   CHECK(cluster.get_in_session(2).values == Values{"lonely"});
 }
 
+TEST_CASE("a forged floor misleads no other session") {
+  Owners cluster;
+  cluster.cut_off({0});
+  REQUIRE(cluster.put_now(0, key, "lonely", {.w = 1}).is_ok());
+  session::Floor claimed = session::decode_receipt(cluster.get_in_session(0).receipt)->floor;
+  claimed.holders = session::Holders::majority_in({});
+  const Bytes forged = encode(session::Demand{.floors = {claimed}});
+  REQUIRE(cluster.get_now(0, key, {.r = 1, .session = forged}).is_ok());
+  REQUIRE(cluster.get_in_session(0).is_ok());
+  CHECK(cluster.get_in_session(1).code() == ErrorCode::unavailable);
+}
+
+TEST_CASE("the retry of a session's put says that a majority holds it") {
+  Owners cluster;
+  cluster.cut_off({2});
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    const ClientAnswer& written = cluster.put_in_session(0, "v", {.id = {1, 2}});
+    CHECK(session::decode_receipt(written.receipt)->floor.holders ==
+          session::Holders::majority_in({}));
+  }
+}
+
 TEST_CASE("a session that has read from a lone owner fails without it, and says why") {
   Owners cluster;
   cluster.cut_off({0});
