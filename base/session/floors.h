@@ -63,7 +63,7 @@ struct Receipt {
   std::uint64_t horizon_ms = 0;
   /// If true, all owners have the answer's state, so only the time of `floor` has a meaning.
   bool is_everywhere = false;
-  /// If true, the answer has met the floors of its key, and takes their place.
+  /// If true, `floor` replaces the floors that the request has carried for its key.
   bool supersedes = false;
   Floor floor = {};
 

@@ -18,8 +18,8 @@ inline constexpr std::size_t session_dots_a_floor = 8;
 /// An encoded session::Demand or session::Receipt.
 inline constexpr std::size_t session_demand_bytes = 4096;
 
-/// A session forgets a key when a horizon has passed its floor by this much. The horizons of the
-/// other nodes have probably passed it by then, too.
+/// A session widens the floor of a key when a horizon has passed it by this much. The horizons of
+/// the other nodes have probably passed it by then, too.
 inline constexpr std::chrono::milliseconds session_slack{5000};
 /// A get waits this long for a majority to store its result. Then it answers without one.
 inline constexpr std::chrono::milliseconds session_spread_timeout{250};
@@ -34,7 +34,7 @@ inline constexpr std::chrono::milliseconds horizon_rest_most{30000};
 inline constexpr std::chrono::milliseconds horizon_key_pause{200};
 /// A shard notes the last change of its partition keys in this many slots of 4 bytes.
 inline constexpr std::size_t horizon_change_slots = 1U << 18;
-/// A shard remembers this many versions of which it knows that a majority holds them.
+/// A shard remembers this many versions that a majority is known to hold.
 inline constexpr std::size_t session_spread_versions = 1U << 14;
 
 }  // namespace coterie::limits

@@ -168,7 +168,7 @@ void Memory::shrink(std::size_t bytes) {
   }
 }
 
-/// Returns the characters of the entry's part in a token, with the dot before it.
+/// Returns the characters of the entry's part in a token, with the period before it.
 std::size_t Memory::part_bytes(const Entries::value_type& entry) {
   const Scope& scope = entry.first.scope;
   const Floor& floor = entry.second.floor;

@@ -14,8 +14,8 @@
 
 namespace coterie::session {
 
-/// The records that a request or a floor is about. A field that is 0 stands for all its values,
-/// and the fields after it are then 0, too.
+/// The records that a request or a floor is about. A field that is 0 matches every value. The later
+/// fields are then 0, too.
 struct Scope {
   std::uint32_t bucket = 0;
   std::uint16_t partition_key = 0;  ///< a hash; a collision only makes a range dearer
@@ -28,9 +28,10 @@ struct Scope {
 };
 
 /// The floors of one session. A floor is never dropped to make room. It is *widened* instead: it
-/// loses its dots, and then holds for its whole bucket. Not thread-safe.
+/// loses its dots, and then holds for its whole bucket. If that is not enough, it holds for all
+/// buckets, and at last for all sites. Not thread-safe.
 ///
-/// A token is a list of parts with dots between them. Each part stands alone, so the union of the
+/// A token is a list of parts, separated by periods. Each part stands alone, so the union of the
 /// parts of two tokens is a token that demands all that both do.
 class Memory {
  public:

@@ -503,7 +503,7 @@ std::optional<Bytes> ClientCore::next_frame(CallId id, TryId try_id, RunId run,
     finish(*call, std::move(suits.error()));
     return std::nullopt;
   }
-  if (auto known = check_features(*call, features); !known) {
+  if (auto known = check_features(*call, *bucket, features); !known) {
     call->asked.push_back(call->target.node);  // Another owner may run a newer release.
     on_failure(*call, std::move(known.error()), false);
     return std::nullopt;

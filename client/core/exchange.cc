@@ -567,12 +567,13 @@ Result<void> check_bucket(const Call::Request& request, const Bucket& bucket) {
                   "from `cluster-admin bucket create NAME --resolver merge`");
 }
 
-Result<void> check_features(const Call& call, std::uint64_t features) {
+Result<void> check_features(const Call& call, const Bucket& bucket, std::uint64_t features) {
   const Call::Request& request = call.request;
   if (std::holds_alternative<FindCall>(request) && (features & wire::indexes_feature) == 0) {
     return needs_newer_nodes("answer queries");
   }
-  if ((features & wire::sessions_feature) == 0 && has_floors(call)) return lacks_sessions();
+  if ((features & wire::sessions_feature) == 0 && has_floors(call) && !bucket.is_linearizable())
+    return lacks_sessions();
   if ((features & wire::ranges_feature) != 0) return {};
   if (std::holds_alternative<RemoveRangeCall>(request)) return needs_newer_nodes("delete a range");
   const auto* scan = std::get_if<ScanCall>(&request);

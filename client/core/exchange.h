@@ -33,7 +33,8 @@ void note_ring(Call& call, const Epoch& epoch, BucketId bucket);
 [[nodiscard]] Result<void> check_bucket(const Call::Request& request, const Bucket& bucket);
 /// Refuses a request that a node with these feature bits does not support. That node would misread
 /// the request or close the connection. Error: `unsupported_version`.
-[[nodiscard]] Result<void> check_features(const Call& call, std::uint64_t features);
+[[nodiscard]] Result<void> check_features(const Call& call, const Bucket& bucket,
+                                          std::uint64_t features);
 /// Notes the order of the bucket in a scan. Refuses a cursor that belongs to another order.
 [[nodiscard]] Result<void> bind_scan(Call::Request& request, const Epoch& epoch,
                                      const Bucket& bucket);

@@ -7,7 +7,7 @@
 
 namespace coterie::client {
 
-/// The part that a session has in one call.
+/// Sends a session's floors with one call, and gives the receipt back to the session.
 class SessionUse {
  public:
   /// Returns the encoded floors for a request. A later attempt gets those of the first, because a
@@ -24,7 +24,7 @@ class SessionUse {
 struct Call;
 /// Returns true if the call belongs to a session, or is a get with GetOptions::at_least.
 [[nodiscard]] bool has_floors(const Call& call);
-/// Returns the floors that the call's session has for it, or nothing if it has no session.
+/// Returns the encoded floors for the call. The result is empty if it has no session.
 [[nodiscard]] BytesView demand_of(Call& call, BucketId bucket);
 
 }  // namespace coterie::client

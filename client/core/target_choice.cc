@@ -97,7 +97,7 @@ std::optional<Target> TargetChoice::choose(const Call& call, const Bucket& bucke
     best_rank = rank;
   }
   const bool is_hopeless = !best || std::get<1>(best_rank);
-  if (!is_hopeless || !bucket.sloppy) return best;
+  if (!is_hopeless || !bucket.sloppy || has_floors(call)) return best;
   const auto fallback = fallback_of(partition);
   return fallback ? fallback : best;
 }

@@ -532,7 +532,7 @@ components:
       in: header
       description: |
         The token of a session (docs/guides/sessions.md), or `none` to begin one. The answer has the next token.
-        Several tokens may be joined with dots. Requests that read and write no eventual records only pass the token on.
+        Several tokens may be joined with periods. Requests that read and write no eventual records only pass the token on.
       schema: {type: string, maxLength: 24576}
     if_match:
       name: If-Match

@@ -55,8 +55,8 @@ class Horizons {
                   std::span<const NodeId> others);
 
   struct Facts {
-    std::uint64_t horizon_ms = 0;          ///< 0 if nothing is proved
-    bool is_everywhere = false;            ///< says that of all records that share the key's token
+    std::uint64_t horizon_ms = 0;  ///< 0 if nothing is proved
+    bool is_everywhere = false;    ///< true if all records with the key's token are everywhere
     WallTime purged_at = WallTime::max();  ///< the time of the last purge, if that is known
   };
   /// `key` may be empty.

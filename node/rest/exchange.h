@@ -55,8 +55,8 @@ class Exchange {
   [[nodiscard]] const Epoch& epoch() const { return *epoch_; }
   [[nodiscard]] const Bucket& bucket() const { return *bucket_; }
   [[nodiscard]] const Lifeline& lifeline() const { return lifeline_; }
-  /// Returns the session of the header Coterie-Session, whose token each answer gets. Returns null
-  /// if there is none, or if the bucket is linearizable and needs none.
+  /// Returns the session from the header Coterie-Session. Each answer carries its new token.
+  /// Returns null if there is none, or if the bucket is linearizable and needs none.
   [[nodiscard]] session::Memory* session() {
     return session_ && !bucket_->is_linearizable() ? &*session_ : nullptr;
   }

@@ -5,7 +5,7 @@
 
 namespace coterie::rest {
 
-/// The part that the session of an HTTP request has in one request to the owners.
+/// Sends a session's floors with one request to the owners, and gives the receipt back to it.
 class SessionStep {
  public:
   /// `session` may be null. Otherwise it must live until the answer is taken.

@@ -360,7 +360,7 @@ void RetryingClient::on_error(std::uint64_t id, Error error) {
   if (error.code == ErrorCode::unknown_bucket && parts_.service.was_deleted(bucket_of(pending))) {
     error.message = "the bucket was deleted, or replaced by a restore";
   } else if (error.code == ErrorCode::unavailable && pending.tries >= floor_tries &&
-             pending.plain &&
+             !pending.may_have_run && pending.plain &&
              std::visit([](const auto& typed) { return has_floors(typed); },
                         pending.plain->request()) &&
              !parts_.service.quorums().lost(now).empty()) {

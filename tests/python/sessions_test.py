@@ -126,7 +126,7 @@ class OneSite(WithNodes):
         bucket = self.at(1, "lww")
         with concurrent.futures.ThreadPoolExecutor(24) as threads:
             self.assertEqual(set().union(*threads.map(fill, range(48))), {coterie.Written})
-        self.assertLessEqual(len(self.session.token), 6000)
+        self.assertLessEqual(len(self.session.token), 3800)
         self.assertEqual(self.at(3, "lww").get(f"{self.key}-0-0").text, "v")
 
     def test_bad_tokens_are_refused(self):

@@ -304,6 +304,8 @@ class Session:
             await self._check_identity(url, attempts)
         if call.token is not None:
             call = replace(call, headers={**call.headers, "Coterie-Session": await call.token()})
+            if not call.is_repeatable and attempts.is_late():
+                raise unavailable("no node has answered in time")
         request = self._request(url, call, attempts)
         try:
             got = await self.io.send(request)

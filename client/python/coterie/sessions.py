@@ -13,16 +13,18 @@ from .errors import Error, invalid
 
 _HEADER = "Coterie-Session"
 _NEW = "none"
-#: A node answers with at most half as many characters. Proxies commonly allow 8 KiB for a header.
-_JOINED_MOST = 6000
+#: A node's token has at most 3,000 characters, and a cookie may have 4,096 bytes.
+_JOINED_MOST = 3800
+#: The seconds that a call may spend after its answer on shortening the token.
+_SHORTENING_TIME = 2.0
 
 
 class Session:
     """The state of a session. Pass it to bucket(); any client of the cluster may use it.
 
     The calls of such a bucket read the session's own writes, and never an older state of a key than
-    the session has read before, whatever `r` and `w` are. Otherwise they raise Unavailable. Threads
-    and tasks may share a session."""
+    the session has read before, whatever `r` and `w` are. A call that cannot keep this promise
+    raises Unavailable. Threads and tasks may share a session."""
 
     def __init__(self, token: str = _NEW) -> None:
         """Begins a session, or continues the one whose `token` this is."""
@@ -57,7 +59,7 @@ class InSession(_session.Session):
         with_token = dataclasses.replace(call, token=lambda: self._short_token(deadline))
         answer = self._take(await self._connections.send(with_token, deadline))
         with contextlib.suppress(Error):  # the next call tries again
-            await self._short_token(deadline)
+            await self._short_token(Deadline(_SHORTENING_TIME))
         return answer
 
     def _take(self, answer: Answer) -> Answer:

@@ -13,8 +13,7 @@
 #include "node/coordinator/sessions/floors.h"
 #include "storage/records/key.h"
 
-/// The pages that the owners have sent for one scan, and the client's page that they make. Scans
-/// collects them.
+/// Merges the owners' pages of one scan into the client's page. The class Scans fetches them.
 namespace coterie::coordinator::scanning {
 
 enum class Read : std::uint8_t { idle, asked, durable, answered, failed };
@@ -86,7 +85,7 @@ struct Operation : Asked, ReadPlan {
   std::optional<PageRepair> repair;
 
   void reset();
-  /// Counts an owner as failed.
+  /// Marks the owner as failed, and keeps the error's message.
   void drop(std::uint8_t owner, const Error& error);
   /// Records, for the log of slow requests, that the scan has waited until `now` for a node that
   /// has not answered.

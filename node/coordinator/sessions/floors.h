@@ -13,8 +13,8 @@
 
 namespace coterie::coordinator {
 
-/// The owners that a read must ask if nothing else shows that it meets a floor. A later value is
-/// enough for each earlier one.
+/// The owners that a read must ask if nothing else shows that it meets a floor. Each value includes
+/// the ones before it.
 enum class Breadth : std::uint8_t {
   none,
   own_site,   ///< a majority in this node's site, or of all owners in a ring without sites

@@ -3,7 +3,7 @@
 #include "base/session/floors.h"
 #include "node/coordinator/writes/puts.h"
 
-/// These functions make the parts of a put's reply by which its client names the write later.
+/// These functions build the context, the version and the receipt of a put's reply.
 namespace coterie::coordinator {
 
 /// Returns the context for the reply to a retried put. `record` is null if this node has lost it.

@@ -101,7 +101,7 @@ TEST_CASE("a floor without a time gets that of a later answer, but not that of a
   CHECK(floors_for(memory, cart(1)).at(0).time_ms == 6000);
 }
 
-TEST_CASE("two tokens with a dot between them demand what both do") {
+TEST_CASE("two tokens with a period between them demand what both do") {
   Memory one = resumed("none");
   Memory other = resumed("none");
   one.note(one.ask(cart(1)), receipt_at(5000));
