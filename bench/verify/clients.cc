@@ -52,8 +52,10 @@ bool do_overlap(const QuorumPair& pair, std::uint32_t copies, const Settings& se
   if (!counts_sites(pair.r) || !counts_sites(pair.w)) {
     return owners_in(pair.r, copies) + owners_in(pair.w, copies) > copies;
   }
+  const bool uses_one_site =
+      settings.sites.size() == 1 || (settings.local && settings.sites.empty());
   return pair.r.count == client::Quorum::each || pair.w.count == client::Quorum::each ||
-         settings.sites.size() == 1;
+         uses_one_site;
 }
 
 }  // namespace
@@ -181,21 +183,22 @@ void Clients::stop() {
   threads_.clear();
 }
 
-void Clients::read_written_keys(Team& team, Caller& caller) const {
+void Clients::read_written_keys(Team& team, Caller& caller,
+                                const std::atomic<bool>& interrupted) const {
   caller.is_final = true;
   Micros turn = 0;
   for (auto i = team.next_written_key++; i < team.written_keys.size();
        i = team.next_written_key++) {
     const Micros until = recorder_.now() + final_read_timeout;
     do {
-      if (recorder_.now() > until) return;
+      if (interrupted || recorder_.now() > until) return;
       turn = next_turn(team, turn, 1);
       wait_for_turn(caller, turn, {});
     } while (!row_of(team.workload).read_finally(caller, *team.areas[0], team.written_keys[i]));
   }
 }
 
-void Clients::read_finally(const History& history) {
+void Clients::read_finally(const History& history, const std::atomic<bool>& interrupted) {
   std::vector<std::set<std::uint32_t>> written(areas_.size());
   for (const Operation& each : history.operations) {
     if (each.may_take_effect()) written[each.part].insert(each.key);
@@ -206,7 +209,8 @@ void Clients::read_finally(const History& history) {
     const auto& keys = written[team.areas[0]->index];
     team.written_keys.assign(keys.begin(), keys.end());
     for (Caller& caller : team.callers) {
-      readers.emplace_back([this, &team, &caller] { read_written_keys(team, caller); });
+      readers.emplace_back(
+          [this, &team, &caller, &interrupted] { read_written_keys(team, caller, interrupted); });
     }
   }
 }

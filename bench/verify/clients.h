@@ -39,7 +39,7 @@ class Clients {
   /// Returns when the requests in progress have ended.
   void stop();
   /// Reads each key that `history` may have written. Gives up if no read succeeds for some time.
-  void read_finally(const History& history);
+  void read_finally(const History& history, const std::atomic<bool>& interrupted);
 
  private:
   struct Team {
@@ -54,7 +54,7 @@ class Clients {
   [[nodiscard]] Micros next_turn(const Team& team, Micros turn, std::uint64_t requests) const;
   void wait_for_turn(Caller& caller, Micros turn, const std::stop_token& stop) const;
   void work(const Team& team, Caller& caller, const std::stop_token& stop) const;
-  void read_written_keys(Team& team, Caller& caller) const;
+  void read_written_keys(Team& team, Caller& caller, const std::atomic<bool>& interrupted) const;
 
   const Settings& settings_;
   Recorder& recorder_;

@@ -16,8 +16,6 @@ namespace {
 
 constexpr std::uint64_t steps_per_key = 32;
 constexpr double old_key_share = 0.1;
-/// The keys of a group have one partition key. A range or a query reads one group.
-constexpr std::uint32_t keys_per_group = 4;
 /// Every so many values are large, because nodes store and index large records differently.
 constexpr Value large_value_period = 31;
 constexpr std::size_t large_value_bytes = 6000;

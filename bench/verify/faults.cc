@@ -8,6 +8,8 @@
 
 #include <fmt/format.h>
 
+#include "ring/shuffle.h"
+
 namespace coterie::bench::verify {
 namespace {
 
@@ -23,7 +25,10 @@ constexpr std::size_t added_nodes_most = 2;
 
 template <class Item>
 void shuffle(std::vector<Item>& items, Random& random) {
-  for (std::size_t i = items.size(); i > 1; --i) std::swap(items[i - 1], items[random.below(i)]);
+  const std::vector<Item> before = std::exchange(items, {});
+  for (const auto i : shuffled(static_cast<std::uint32_t>(before.size()), random)) {
+    items.push_back(before[i]);
+  }
 }
 
 std::vector<std::size_t> removable_nodes(const std::vector<Node>& nodes) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
+#include <filesystem>
 #include <fstream>
 #include <thread>
 
@@ -23,8 +24,7 @@ constexpr auto run_poll_period = std::chrono::milliseconds(100);
 /// One run against a cluster, from the creation of its buckets to their deletion.
 class Run {
  public:
-  Run(const Settings& settings, LocalNodes* local, const Say& say,
-      const std::atomic<bool>& interrupted)
+  Run(const Settings& settings, LocalNodes* local, const Say& say, std::atomic<bool>& interrupted)
       : settings_(settings),
         local_(local),
         say_(say),
@@ -116,8 +116,11 @@ class Run {
     }
     if (faults && went_well) went_well = faults->settle();
     if (!went_well) history_.troubles.push_back(went_well.error().message);
-    say_("reading all keys once more");
-    clients.read_finally(history_);
+    // The signal that has ended the run must not end these reads, too.
+    const bool was_interrupted = interrupted_.exchange(false);
+    say_("reading all keys once more; Ctrl-C gives that up");
+    clients.read_finally(history_, interrupted_);
+    if (was_interrupted) interrupted_ = true;
     if (faults) faults->note_exits();
     return {};
   }
@@ -125,13 +128,13 @@ class Run {
   const Settings& settings_;
   LocalNodes* local_;  ///< null for the user's cluster
   const Say& say_;
-  const std::atomic<bool>& interrupted_;
+  std::atomic<bool>& interrupted_;
   Admin admin_;
   std::vector<std::string> buckets_;  ///< all that this run may have created
   History history_;
 };
 
-Result<History> record(Settings settings, const Say& say, const std::atomic<bool>& interrupted) {
+Result<History> record(Settings settings, const Say& say, std::atomic<bool>& interrupted) {
   say("--random-seed " + std::to_string(settings.seed));
   if (!settings.local) return Run(settings, nullptr, say, interrupted).record();
   LocalNodes local(*settings.local);
@@ -156,13 +159,16 @@ Result<void> save(const std::string& path, std::ios::openmode mode, const Write&
 
 }  // namespace
 
-Result<Conclusion> run(const Settings& settings, const Say& say,
-                       const std::atomic<bool>& interrupted) {
+Result<Conclusion> run(const Settings& settings, const Say& say, std::atomic<bool>& interrupted) {
   // A wrong path must show before a run of hours.
   for (const std::string& path : {settings.history_file, settings.html_file}) {
+    std::error_code ignored;
+    const bool is_new = std::filesystem::symlink_status(path, ignored).type() ==
+                        std::filesystem::file_type::not_found;
     if (const auto fit = save(path, std::ios::app, [](std::ostream&) {}); !fit) {
       return fail(ErrorCode::invalid_argument, fit.error().message);
     }
+    if (is_new) std::filesystem::remove(path, ignored);
   }
   const auto history = settings.judged_file.empty() ? record(settings, say, interrupted)
                                                     : read_history(settings.judged_file);

@@ -11,6 +11,6 @@ namespace coterie::bench::verify {
 /// Runs the clients, or reads a saved history. Then judges it, prints the report, and writes the
 /// files. If `interrupted` becomes true, the run ends early and is still judged.
 [[nodiscard]] Result<Conclusion> run(const Settings& settings, const Say& say,
-                                     const std::atomic<bool>& interrupted);
+                                     std::atomic<bool>& interrupted);
 
 }  // namespace coterie::bench::verify

@@ -171,6 +171,8 @@ class SoundNodes(Verifying):
             code, _, errors = run([*VERIFY, *words.split()])
             self.assertEqual(code, 2, words)
             self.assertIn(hint, errors)
+        run([*VERIFY, "--local", "--node=/nowhere", "--html", self.folder + "/page.html"])
+        self.assertEqual(os.listdir(self.folder), [])
 
 
 @unittest.skipUnless(has_planted_bugs(), "SKIP: this build has no planted bugs")
@@ -192,8 +194,12 @@ class PlantedBugs(Verifying):
                 return
         self.fail(f"{missing} has not found the bug '{bug}'")
 
-    def test_replaced_values_stay(self):
-        self.find("keep covered", ["siblings"], "--faults=cut")
+    def test_a_read_asks_one_owner(self):
+        self.find("read of one owner", ["siblings", "counters", "sets", "staleness"],
+                  "--faults=cut", "--quorums=2/2")
+
+    def test_a_swap_ignores_its_condition(self):
+        self.find("any value matches", ["linearizable"])
 
     def test_a_transaction_reads_without_a_second_check(self):
         self.find("one look", ["bank"])

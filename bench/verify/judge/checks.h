@@ -6,7 +6,7 @@
 #include "bench/verify/judge/findings.h"
 #include "bench/verify/judge/history.h"
 
-/// The checks of the workloads. Each takes the operations of one key.
+/// The checks of the workloads. Most take the operations of one key.
 namespace coterie::bench::verify {
 
 /// For siblings and the members of sets: a read reflects each write that was acknowledged before
@@ -22,6 +22,9 @@ using QueriesByTag = std::map<Value, std::vector<const Operation*>>;
 /// Each result matches its query. A query finds a matching record once, unless the record changes
 /// meanwhile.
 void check_queries(Operations operations, const QueriesByTag& queries, Findings& findings);
+
+/// A range or a query returns only keys of its group, and a range returns each at most once.
+void check_listing(const Operation& listing, Findings& findings);
 
 /// A session sees its own writes, and never reads backwards. Reads that end after `promised_until`
 /// may do so.

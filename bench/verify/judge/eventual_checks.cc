@@ -77,6 +77,17 @@ std::vector<Micros> check_staleness(Operations operations, Micros promised_until
   return ages;
 }
 
+void check_listing(const Operation& listing, Findings& findings) {
+  std::set<Value> keys;
+  for (const Value key : listing.values) {
+    if (key < listing.key || key >= Value{listing.key} + keys_per_group) {
+      findings.add(Rule::query, "a range or a query returns a key from outside it", {&listing});
+    } else if (!keys.insert(key).second && listing.action == Action::range) {
+      findings.add(Rule::twice, "a range returns a record twice", {&listing});
+    }
+  }
+}
+
 void check_queries(Operations operations, const QueriesByTag& queries, Findings& findings) {
   const Versions versions(operations, false);
   std::set<Value> tags;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <functional>
 #include <map>
 #include <utility>
 
@@ -15,12 +16,35 @@ bool is_request_of_load(const Operation& operation) {
   return operation.action != Action::result && !operation.is_final;
 }
 
-/// Returns the longest gap in `successes` that overlaps the span. It counts only from `from` on.
-Micros longest_gap(const std::vector<Micros>& successes, Micros from, Micros to) {
+struct Span {
+  Micros start = 0;
+  Micros end = 0;
+};
+
+/// Returns the pauses of one workload in order. Each lasts from a success, or from the next request
+/// if the clients were idle, to the next success.
+std::vector<Span> pauses_between(std::vector<const Operation*> requests, Micros duration) {
+  std::ranges::sort(requests, std::greater(), &Operation::end);
+  std::vector<Span> pauses;
+  Span open{.start = duration, .end = duration};
+  for (const Operation* each : requests) {
+    if (!each->has_error() && each->end < duration) {
+      pauses.push_back({std::max(open.start, each->end), open.end});
+      open.end = each->end;
+    }
+    open.start = std::min(open.start, each->start);
+  }
+  pauses.push_back(open);
+  std::ranges::reverse(pauses);
+  return pauses;
+}
+
+/// Returns the longest pause that overlaps the span. It counts only from `from` on.
+Micros longest_of(const std::vector<Span>& pauses, Micros from, Micros to) {
   Micros longest = 0;
-  for (auto next = std::ranges::upper_bound(successes, from); next != successes.end() && from < to;
-       from = *next++) {
-    longest = std::max(longest, *next - from);
+  for (auto pause = std::ranges::upper_bound(pauses, from, {}, &Span::end);
+       pause != pauses.end() && pause->start < to; ++pause) {
+    longest = std::max(longest, pause->end - std::max(pause->start, from));
   }
   return longest;
 }
@@ -37,18 +61,18 @@ Spread spread_of(std::vector<Micros> times) {
 }
 
 Pauses pauses_of(const History& history) {
-  std::map<Workload, std::vector<Micros>> successes;
-  for (const Part& part : history.parts) successes[part.workload] = {history.duration};
+  std::map<Workload, std::vector<const Operation*>> requests;
   for (const Operation& each : history.operations) {
-    if (is_request_of_load(each) && !each.has_error() && each.end < history.duration) {
-      successes[history.parts[each.part].workload].push_back(each.end);
-    }
+    if (is_request_of_load(each)) requests[history.parts[each.part].workload].push_back(&each);
   }
-  for (auto& [workload, ends] : successes) std::ranges::sort(ends);
-  const auto longest_between = [&successes](Micros from, Micros to) {
+  std::map<Workload, std::vector<Span>> pauses;
+  for (auto& [workload, its] : requests) {
+    pauses[workload] = pauses_between(std::move(its), history.duration);
+  }
+  const auto longest_between = [&pauses](Micros from, Micros to) {
     Pause longest;
-    for (const auto& [workload, ends] : successes) {
-      const Micros gap = longest_gap(ends, from, to);
+    for (const auto& [workload, its] : pauses) {
+      const Micros gap = longest_of(its, from, to);
       if (gap >= longest.length) longest = {gap, workload};
     }
     return longest;

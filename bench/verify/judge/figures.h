@@ -15,7 +15,7 @@ struct Spread {
 };
 [[nodiscard]] Spread spread_of(std::vector<Micros> times);
 
-/// A time in which no request of a workload has succeeded.
+/// A time in which the clients of a workload have tried, and no request has succeeded.
 struct Pause {
   Micros length = 0;
   Workload workload = Workload::siblings;

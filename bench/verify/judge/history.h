@@ -30,6 +30,8 @@ inline constexpr std::size_t operations_per_key_most = 20'000;
 /// addition. A bank uses the same amounts for its transfers.
 inline constexpr std::size_t amounts_per_key = 18;
 inline constexpr std::size_t accounts_per_bank = 5;
+/// The keys of a group have one partition key. A range or a query reads one group.
+inline constexpr std::uint32_t keys_per_group = 4;
 
 enum class Workload : std::uint8_t {
   siblings,
@@ -52,8 +54,8 @@ enum class Action : std::uint8_t {
   swap,      ///< puts `value` if the key has `argument`; if declined, it has found `values`
   add,       ///< adds `value`, and has returned the count in `values`
   transfer,  ///< moves `value` from the account values[0] to the account values[1]
-  range,     ///< reads several keys
-  query,     ///< has found the keys in `values` by the tag `argument`
+  range,     ///< has found the keys in `values`, in the group that begins at `key`
+  query,     ///< like a range, but by the tag `argument`
   result     ///< like a read: what a range, or a query for `argument`, has shown of one key
 };
 inline constexpr std::array<std::string_view, 9> action_names{

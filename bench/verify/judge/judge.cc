@@ -1,6 +1,7 @@
 #include "bench/verify/judge/judge.h"
 
 #include <algorithm>
+#include <array>
 #include <limits>
 #include <map>
 #include <set>
@@ -84,24 +85,29 @@ class PartJudge {
     } else if (operation.action != Action::result && !operation.is_final) {
       ++verdict_.reads;
     }
-    if (operation.action == Action::query) {
-      if (operation.is_ok()) queries_[operation.argument].push_back(&operation);
-      good_queries_ += operation.is_ok() ? 1U : 0U;
-    } else if (operation.action != Action::range) {
+    if (!operation.is_final) count(operation);
+    if (operation.action != Action::query && operation.action != Action::range) {
       keys_[operation.key].push_back(&operation);
+    } else if (operation.is_ok()) {
+      check_listing(operation, of_listings_);
+      if (operation.action == Action::query) queries_[operation.argument].push_back(&operation);
     }
   }
 
   [[nodiscard]] Result<void> conclude(Verdict& whole) {
     std::map<Rule, std::size_t> examples;
-    for (auto& [key, operations] : keys_) {
-      std::ranges::stable_sort(operations, {}, &Operation::start);
-      if (auto fine = check_form_of_key(operations, part_); !fine) return fine;
-      for (Violation& violation : check_key(operations)) {
+    const auto report = [&](std::vector<Violation> violations) {
+      for (Violation& violation : violations) {
         ++verdict_.violations;
         if (++examples[violation.rule] > examples_per_rule) continue;
         whole.examples.push_back(std::move(violation));
       }
+    };
+    report(of_listings_.take());
+    for (auto& [key, operations] : keys_) {
+      std::ranges::stable_sort(operations, {}, &Operation::start);
+      if (auto fine = check_form_of_key(operations, part_); !fine) return fine;
+      report(check_key(operations));
     }
     verdict_.stale_reads = stale_ages_.size();
     verdict_.stale_age = spread_of(std::move(stale_ages_));
@@ -118,6 +124,18 @@ class PartJudge {
   }
 
  private:
+  struct Attempts {
+    std::uint64_t answered = 0;
+    std::uint64_t with_error = 0;
+  };
+
+  void count(const Operation& operation) {
+    Attempts& attempts = attempts_[static_cast<std::size_t>(operation.action)];
+    ++(operation.has_error() ? attempts.with_error : attempts.answered);
+    if (!operation.is_ok() || operation.end < history_.duration / 2) return;
+    (operation.is_write() ? has_late_write_ : has_late_read_) = true;
+  }
+
   std::vector<Violation> check_key(Operations operations) {
     Findings findings;
     const Micros until = weak_writes_are_safe_until(operations, history_.faults);
@@ -154,11 +172,20 @@ class PartJudge {
   /// Returns why too little has succeeded, or an empty text.
   [[nodiscard]] std::string doubt() const {
     const bool has_queries = part_.workload == Workload::indexes;
-    const std::uint64_t reads = has_queries ? good_queries_ : verdict_.reads;
+    const std::uint64_t reads =
+        has_queries ? attempts_[static_cast<std::size_t>(Action::query)].answered : verdict_.reads;
     if (std::min(reads, verdict_.writes) < successes_least) {
       return "only " + std::to_string(reads) + (has_queries ? " queries and " : " reads and ") +
              std::to_string(verdict_.writes) + " writes have succeeded, and a verdict needs " +
              std::to_string(successes_least) + " of each";
+    }
+    for (std::size_t i = 0; i < attempts_.size(); ++i) {
+      if (attempts_[i].answered > 0 || attempts_[i].with_error < successes_least) continue;
+      return "no " + std::string(action_names[i]) + " has succeeded";
+    }
+    if (!has_late_read_ || !has_late_write_) {
+      return std::string(has_late_read_ ? "no write" : "no read") +
+             " has succeeded in the second half of the run";
     }
     const auto unread = std::ranges::count_if(keys_, [](const auto& key) {
       const auto is_final = [](const Operation* each) { return each->is_final && each->is_ok(); };
@@ -174,7 +201,10 @@ class PartJudge {
   PartVerdict verdict_;
   std::map<std::uint32_t, std::vector<const Operation*>> keys_;
   QueriesByTag queries_;
-  std::uint64_t good_queries_ = 0;
+  Findings of_listings_;
+  std::array<Attempts, action_names.size()> attempts_{};
+  bool has_late_read_ = false;
+  bool has_late_write_ = false;
   std::vector<Micros> stale_ages_;
 };
 

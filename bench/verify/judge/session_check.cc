@@ -75,13 +75,20 @@ class SessionView {
     }
   }
 
-  /// A value that has disappeared must stay away, unless a write in doubt may have hidden it.
+  /// A value that has disappeared must stay away, unless a write in doubt may have hidden it. A
+  /// page may also leave a record out for a delete that only a minority has.
   void note_absence(std::size_t index, const Operation& from) {
     const Operation& write = *versions_.all()[index].write;
     if (write.action == Action::remove || !write.is_ok()) return;
-    const bool is_in_doubt = std::ranges::any_of(versions_.all(), [&](const auto& other) {
-      return other.write->outcome == Outcome::unknown && other.write->start <= from.end &&
-             (is_last_write_wins_ || std::ranges::count(other.replaces, index) > 0);
+    const bool is_left_out = from.action == Action::result && from.values.empty();
+    const bool is_in_doubt = std::ranges::any_of(versions_.all(), [&](const auto& version) {
+      const Operation& other = *version.write;
+      if (!other.may_take_effect() || other.start > from.end) return false;
+      if (is_left_out && other.action == Action::remove) {
+        return !other.is_ok() || other.is_weak || other.end >= from.start;
+      }
+      return !other.is_ok() &&
+             (is_last_write_wins_ || std::ranges::count(version.replaces, index) > 0);
     });
     if (!is_in_doubt) outdated_[index] = &from;
   }

@@ -2,11 +2,13 @@
 
 #include <bit>
 
+#include "base/planted.h"
 #include "node/coordinator/common/asked_quorum.h"
 
 namespace coterie::coordinator {
 
 void AskedRead::set_r(wire::Quorum asked, const Bucket& of, const Owners& among) {
+  if (is_planted("read of one owner")) asked = {1};
   const auto quorums = transition::quorums_of(of);
   const Needed of_bucket = r_of(quorums, among);
   const Needed needed = resolve(asked, of_bucket, among);

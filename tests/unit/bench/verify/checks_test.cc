@@ -113,6 +113,32 @@ TEST_CASE("verify: a session reads its own writes, and never backwards") {
         "session");
 }
 
+TEST_CASE("verify: a page may leave a record out for a delete that only a minority has") {
+  const auto deleted = [] { return Story(Workload::sessions).write(1).by(2).remove({1}); };
+  const auto shown_again = [](Story story, Action omission = Action::result) {
+    return story.by(1).then({.action = omission}).read({1}).broken();
+  };
+  CHECK(shown_again(deleted()) == "session");
+  CHECK(shown_again(deleted().lasts()) == "");
+  CHECK(shown_again(deleted().is_weak()) == "");
+  CHECK(shown_again(deleted().lasts(), Action::read) == "session");
+  CHECK(shown_again(deleted().is_weak(), Action::read) == "session");
+}
+
+TEST_CASE("verify: a range or a query returns only its own keys, and a range each once") {
+  const auto listed = [](Action action, std::vector<Value> keys) {
+    return Story(Workload::sessions)
+        .then({.action = action, .key = 4, .values = std::move(keys)})
+        .broken();
+  };
+  for (const Action action : {Action::range, Action::query}) {
+    CHECK(listed(action, {4, 7}) == "");
+    CHECK(listed(action, {3}) == "query");
+    CHECK(listed(action, {8}) == "query");
+  }
+  CHECK(listed(Action::range, {5, 6, 5}) == "twice");
+}
+
 TEST_CASE("verify: only a later change of the ring excuses the loss of a weak write") {
   const auto broken_after = [](bool is_weak, const Fault& fault) {
     Story story = Story(Workload::sessions).write(1);

@@ -36,6 +36,17 @@ TEST_CASE("verify: a run passes only if enough has succeeded") {
     story.history.parts[0].workload = Workload::indexes;
     CHECK(conclusion(story) == Conclusion::inconclusive);
   }
+  SUBCASE("all ranges have failed") {
+    for (int i = 0; i < 10; ++i) story.then({.action = Action::range}).ends(Outcome::failed);
+    CHECK(judge(story.history)->doubts.at(0) == "siblings: no range has succeeded");
+    CHECK(conclusion(story.then({.action = Action::range})) == Conclusion::passed);
+  }
+  SUBCASE("the workload has died early") {
+    story.history.duration *= 2;
+    CHECK(judge(story.history)->doubts.at(0).contains("no read has succeeded in the second half"));
+    CHECK(judge(story.read({10}).history)->doubts.at(0).contains("no write"));
+    CHECK(conclusion(story.write(11, {10})) == Conclusion::passed);
+  }
   SUBCASE("a fault could not be caused") {
     story.history.troubles = {"no join"};
     CHECK(conclusion(story) == Conclusion::inconclusive);
@@ -56,14 +67,16 @@ TEST_CASE("verify: a violation has only the operations that show it, and counts 
   CHECK(text_of(story.history, verdict).contains("write 5 over [4]"));
 }
 
-TEST_CASE("verify: a fault gets the longest pause that it overlaps") {
+TEST_CASE("verify: a fault gets the longest pause that it overlaps, and idle clients make none") {
   Story story(Workload::siblings);
   story.read({}).read({}).ends(Outcome::failed).read({}).ends(Outcome::failed).read({}).read({});
-  story.history.faults = {{.start = 25, .end = 30}, {.start = 85, .end = 95}};
+  story.history.faults = {
+      {.start = 35, .end = 38}, {.start = 85, .end = 95}, {.start = 21, .end = 29}};
   const Verdict verdict = *judge(story.history);
-  CHECK(verdict.pauses.longest.length == 60);
-  CHECK(verdict.pauses.of_faults[0].length == 55);
-  CHECK(verdict.pauses.of_faults[1].length == 15);
+  CHECK(verdict.pauses.longest.length == 50);
+  CHECK(verdict.pauses.of_faults[0].length == 45);
+  CHECK(verdict.pauses.of_faults[1].length == 10);
+  CHECK(verdict.pauses.of_faults[2].length == 0);
   CHECK(verdict.timeline.intervals.at(0).succeeded == 3);
   CHECK(verdict.timeline.intervals.at(0).failed == 2);
 }
