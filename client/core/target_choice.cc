@@ -97,7 +97,10 @@ std::optional<Target> TargetChoice::choose(const Call& call, const Bucket& bucke
     best_rank = rank;
   }
   const bool is_hopeless = !best || std::get<1>(best_rank);
-  if (!is_hopeless || !bucket.sloppy || has_floors(call)) return best;
+  if (!is_hopeless || !bucket.sloppy) return best;
+  // A fallback cannot serve a session, but it may have the version that `at_least` names.
+  const auto* get = std::get_if<GetCall>(&call.request);
+  if (get != nullptr ? static_cast<bool>(get->options.session) : has_floors(call)) return best;
   const auto fallback = fallback_of(partition);
   return fallback ? fallback : best;
 }

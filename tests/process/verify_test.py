@@ -171,7 +171,7 @@ class SoundNodes(Verifying):
             code, _, errors = run([*VERIFY, *words.split()])
             self.assertEqual(code, 2, words)
             self.assertIn(hint, errors)
-        run([*VERIFY, "--local", "--node=/nowhere", "--html", self.folder + "/page.html"])
+        run([*VERIFY, "--judge=/dev/null", "--html", self.folder + "/page.html"])
         self.assertEqual(os.listdir(self.folder), [])
 
 

@@ -133,7 +133,9 @@ class PartJudge {
     Attempts& attempts = attempts_[static_cast<std::size_t>(operation.action)];
     ++(operation.has_error() ? attempts.with_error : attempts.answered);
     if (!operation.is_ok() || operation.end < history_.duration / 2) return;
-    (operation.is_write() ? has_late_write_ : has_late_read_) = true;
+    has_late_write_ |= operation.is_write();
+    has_late_read_ |= part_.workload == Workload::indexes ? operation.action == Action::query
+                                                          : !operation.is_write();
   }
 
   std::vector<Violation> check_key(Operations operations) {
@@ -184,8 +186,8 @@ class PartJudge {
       return "no " + std::string(action_names[i]) + " has succeeded";
     }
     if (!has_late_read_ || !has_late_write_) {
-      return std::string(has_late_read_ ? "no write" : "no read") +
-             " has succeeded in the second half of the run";
+      const std::string missing = has_late_read_ ? "write" : has_queries ? "query" : "read";
+      return "no " + missing + " has succeeded in the second half of the run";
     }
     const auto unread = std::ranges::count_if(keys_, [](const auto& key) {
       const auto is_final = [](const Operation* each) { return each->is_final && each->is_ok(); };

@@ -84,13 +84,22 @@ class SessionView {
     const bool is_in_doubt = std::ranges::any_of(versions_.all(), [&](const auto& version) {
       const Operation& other = *version.write;
       if (!other.may_take_effect() || other.start > from.end) return false;
-      if (is_left_out && other.action == Action::remove) {
-        return !other.is_ok() || other.is_weak || other.end >= from.start;
-      }
-      return !other.is_ok() &&
-             (is_last_write_wins_ || std::ranges::count(version.replaces, index) > 0);
+      const bool may_leave_out = is_left_out && other.action == Action::remove &&
+                                 (other.is_weak || other.end >= from.start);
+      return (may_leave_out || !other.is_ok()) && (is_last_write_wins_ || covers(version, index));
     });
     if (!is_in_doubt) outdated_[index] = &from;
+  }
+
+  /// Returns true if `version` replaces the one at `index`, directly or through others.
+  [[nodiscard]] bool covers(const Versions::Version& version, std::size_t index) const {
+    std::vector<bool> is_covered(known_.size());
+    for (const std::size_t earlier : version.replaces) is_covered[earlier] = true;
+    for (std::size_t i = is_covered.size(); i-- > index;) {
+      if (!is_covered[i]) continue;
+      for (const std::size_t earlier : versions_.all()[i].replaces) is_covered[earlier] = true;
+    }
+    return is_covered[index];
   }
 
   const Versions& versions_;

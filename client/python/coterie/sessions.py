@@ -15,6 +15,8 @@ _HEADER = "Coterie-Session"
 _NEW = "none"
 #: A node's token has at most 3,000 characters, and a cookie may have 4,096 bytes.
 _JOINED_MOST = 3800
+#: One call shortens this many characters. Common proxies allow 8 KiB for a header.
+_PIECE_MOST = 7000
 #: The seconds that a call may spend after its answer on shortening the token.
 _SHORTENING_TIME = 2.0
 
@@ -73,7 +75,7 @@ class InSession(_session.Session):
     async def _short_token(self, deadline: Deadline) -> str:
         """The answers of concurrent calls add up, so a node must shorten the token now and then."""
         while len(token := self._state.token) > _JOINED_MOST:
-            piece = token[:token.rindex(".", 0, _JOINED_MOST)]
+            piece = token[:(token + ".").rindex(".", 0, _PIECE_MOST)]
             call = Call("GET", "/v1/buckets", headers={_HEADER: piece}, is_repeatable=True,
                         is_urgent=True)
             self._take(await self._connections.send(call, deadline))

@@ -28,8 +28,8 @@ session::Receipt receipt_of_put(LocalReplica& local, const Puts::Start& start, c
                                 BytesView minted, const Now& now) {
   session::Receipt receipt =
       receipt_of(local.standing(start.placement.partition, {}, now.time), now, true);
-  // A write among siblings has not read its key first.
-  receipt.supersedes = start.bucket.resolver != Resolver::siblings;
+  // Neither a write among siblings nor a repeated one has read its key first.
+  receipt.supersedes = start.bucket.resolver != Resolver::siblings && !minted.empty();
   if (!minted.empty()) {
     receipt.floor.dots =
         floor_dots(decode_checked_record(minted).value_or(Record()), start.bucket.resolver);

@@ -121,6 +121,16 @@ TEST_CASE("verify: a page may leave a record out for a delete that only a minori
   CHECK(shown_again(deleted()) == "session");
   CHECK(shown_again(deleted().lasts()) == "");
   CHECK(shown_again(deleted().is_weak()) == "");
+  CHECK(shown_again(
+            Story(Workload::sessions).write(1).by(2).write(2, {1}).is_weak().remove({2}).lasts()) ==
+        "");
+  CHECK(shown_again(Story(Workload::sessions)
+                        .write(2)
+                        .remove({2})
+                        .ends(unknown)
+                        .write(1)
+                        .by(2)
+                        .remove({1})) == "session");
   CHECK(shown_again(deleted().lasts(), Action::read) == "session");
   CHECK(shown_again(deleted().is_weak(), Action::read) == "session");
 }

@@ -47,6 +47,12 @@ TEST_CASE("verify: a run passes only if enough has succeeded") {
     CHECK(judge(story.read({10}).history)->doubts.at(0).contains("no write"));
     CHECK(conclusion(story.write(11, {10})) == Conclusion::passed);
   }
+  SUBCASE("the queries have died early") {
+    story.history.parts[0].workload = Workload::indexes;
+    for (int i = 0; i < 10; ++i) story.then({.action = Action::query, .values = {0}});
+    story.history.duration *= 2;
+    CHECK(judge(story.write(11, {10}).read({11}).history)->doubts.at(0).contains("no query"));
+  }
   SUBCASE("a fault could not be caused") {
     story.history.troubles = {"no join"};
     CHECK(conclusion(story) == Conclusion::inconclusive);
