@@ -9,13 +9,13 @@
 namespace coterie::client_tests {
 namespace {
 
-std::shared_ptr<const Epoch> make_epoch(std::uint64_t cluster) {
+std::shared_ptr<const Epoch> make_epoch(std::uint64_t cluster, bool is_sloppy = false) {
   BirthInput input{.cluster = {.high = cluster, .low = 1},
                    .hash_seed = 7,
                    .partitions = 64,
                    .replicas = 2,
                    .members = {},
-                   .buckets = {{.id = {}, .name = "words", .r = 2, .w = 2}}};
+                   .buckets = {{.id = {}, .name = "words", .r = 2, .w = 2, .sloppy = is_sloppy}}};
   for (std::size_t i = 0; i < FakeCluster::nodes; ++i) {
     input.members.push_back({.id = {.high = 5, .low = i + 1}, .address = "10.0.0.1:1"});
   }
@@ -36,6 +36,10 @@ FakeCluster::FakeCluster(FakeTime& time) : epoch(make_epoch(1)), time_(time) {
                ? Answer::of(wire::PutReply{.context = "c", .siblings = 1})
                : Answer::of(wire::GetReply{});
   };
+}
+
+void FakeCluster::use_sloppy_bucket() {
+  epoch = make_epoch(1, true);
 }
 
 std::string FakeCluster::address(std::size_t node) {
@@ -61,13 +65,15 @@ ConnectionId FakeCluster::dial(const Address& to, const wire::Hello& ours) {
     if (is_deaf[*node]) return;
     found->second.is_open = true;
     const auto& theirs = *node == 0 && other_cluster ? other_cluster : epoch;
-    handler_->on_open(
-        id, {.role = wire::Role::client,
-             .cluster = theirs->cluster(),
-             .node = this->id(*node),
-             .run = runs[*node],
-             .shards = 2,
-             .features = is_old[*node] ? 0 : wire::ranges_feature | wire::indexes_feature});
+    handler_->on_open(id,
+                      {.role = wire::Role::client,
+                       .cluster = theirs->cluster(),
+                       .node = this->id(*node),
+                       .run = runs[*node],
+                       .shards = 2,
+                       .features = is_old[*node] ? 0
+                                                 : wire::ranges_feature | wire::indexes_feature |
+                                                       wire::sessions_feature});
     if (!connections_.contains(id)) return;
     for (auto& frame : std::exchange(connections_[id].waiting, {})) arrive(id, std::move(frame));
   });

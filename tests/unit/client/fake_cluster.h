@@ -59,6 +59,7 @@ class FakeCluster final : public Transport {
   explicit FakeCluster(FakeTime& time);
   /// Puts the nodes into the sites east, west and north. `quorum` is the bucket's R and W.
   void use_three_sites(std::uint8_t quorum);
+  void use_sloppy_bucket();
 
   // The test sets these members.
   std::function<Answer(const Request&)> answer;

@@ -49,6 +49,20 @@ TEST_CASE("a node that is not alive is asked only where no owner lives") {
   CHECK(bench.get("key1"));
 }
 
+TEST_CASE("without owners, a get with a context goes to a fallback, but a session's get does not") {
+  Bench bench;
+  bench.cluster.use_sloppy_bucket();
+  const auto owners = bench.owners("key");
+  for (const std::size_t owner : owners) bench.cluster.liveness[owner] = wire::Liveness::dead;
+  const auto has_asked_an_owner = [&] {
+    return std::ranges::count(owners, bench.cluster.requests.back().node) == 1;
+  };
+  REQUIRE(bench.get("key", {.at_least = client::Context::from_bytes("c")}));
+  CHECK_FALSE(has_asked_an_owner());
+  (void)bench.get("key", {.session = client::Session::begin()});
+  CHECK(has_asked_an_owner());
+}
+
 TEST_CASE("a client leaves its site only if it may, and returns when the site is back") {
   for (const bool may_leave : {false, true}) {
     Bench bench({.site = "east", .may_leave_site = may_leave}, {FakeCluster::address(1)});

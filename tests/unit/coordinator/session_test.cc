@@ -167,6 +167,15 @@ TEST_CASE("the retry of a session's put says that a majority holds it") {
   }
 }
 
+TEST_CASE("the retry of an old put does not make a session forget its newer one") {
+  Owners cluster(Resolver::lww);
+  REQUIRE(cluster.put_in_session(0, "old", {.id = {1, 2}}).is_ok());
+  cluster.cut_off({2});
+  REQUIRE(cluster.put_in_session(0, "new").is_ok());
+  REQUIRE(cluster.put_in_session(0, "old", {.id = {1, 2}}).is_ok());
+  CHECK_FALSE(cluster.get_in_session(2).is_ok());
+}
+
 TEST_CASE("a session that has read from a lone owner fails without it, and says why") {
   Owners cluster;
   cluster.cut_off({0});
