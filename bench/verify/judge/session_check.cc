@@ -86,7 +86,10 @@ class SessionView {
       if (!other.may_take_effect() || other.start > from.end) return false;
       const bool may_leave_out = is_left_out && other.action == Action::remove &&
                                  (other.is_weak || other.end >= from.start);
-      return (may_leave_out || !other.is_ok()) && (is_last_write_wins_ || covers(version, index));
+      if (other.is_ok() && !may_leave_out) return false;
+      const bool may_hide =
+          other.action == Action::remove || std::ranges::count(from.values, other.value) > 0;
+      return is_last_write_wins_ || (may_hide && covers(version, index));
     });
     if (!is_in_doubt) outdated_[index] = &from;
   }
@@ -95,6 +98,7 @@ class SessionView {
   [[nodiscard]] bool covers(const Versions::Version& version, std::size_t index) const {
     std::vector<bool> is_covered(known_.size());
     for (const std::size_t earlier : version.replaces) is_covered[earlier] = true;
+    // A version replaces only earlier ones, so one pass backwards finds all.
     for (std::size_t i = is_covered.size(); i-- > index;) {
       if (!is_covered[i]) continue;
       for (const std::size_t earlier : versions_.all()[i].replaces) is_covered[earlier] = true;

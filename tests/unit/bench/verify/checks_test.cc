@@ -113,6 +113,14 @@ TEST_CASE("verify: a session reads its own writes, and never backwards") {
         "session");
 }
 
+TEST_CASE("verify: a put in doubt hides a value only from the reads that show that put") {
+  const auto in_doubt = [] {
+    return Story(Workload::sessions).write(1).by(2).write(2, {1}).write(3, {2}).ends(unknown);
+  };
+  CHECK(in_doubt().by(1).read({3}).read({1}).broken() == "");
+  CHECK(in_doubt().remove({2}).by(1).read({}).read({1}).broken() == "session");
+}
+
 TEST_CASE("verify: a page may leave a record out for a delete that only a minority has") {
   const auto deleted = [] { return Story(Workload::sessions).write(1).by(2).remove({1}); };
   const auto shown_again = [](Story story, Action omission = Action::result) {
