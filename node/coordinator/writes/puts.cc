@@ -179,6 +179,8 @@ bool Puts::join_running(const Start& start, const Owners& owners, Needed w,
                         const RequestMemory::Entry& known) {
   Operation* running = known.operation == 0 ? nullptr : operations_.find(known.operation);
   if (running == nullptr) return false;
+  // The retry may carry floors that are newer than this write.
+  if (running->receipt) running->receipt->supersedes = false;
   if (!satisfies(running->durability, durability_of(start.put, start.bucket))) return false;
   // If a resize has changed N since the put's first attempt began, the acknowledgements of that
   // attempt do not count towards this retry's write quorum `w`.

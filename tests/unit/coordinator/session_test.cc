@@ -176,6 +176,14 @@ TEST_CASE("the retry of an old put does not make a session forget its newer one"
   CHECK_FALSE(cluster.get_in_session(2).is_ok());
 }
 
+TEST_CASE("a retry that joins its running put does not replace the floors that it carries") {
+  Owners cluster(Resolver::lww);
+  const Bytes demand = cluster.memory.ask(cluster.scope).demand;
+  (void)cluster.put(0, key, "v", {.id = {1, 2}, .session = demand});
+  const ClientAnswer& again = cluster.put_now(0, key, "v", {.id = {1, 2}, .session = demand});
+  CHECK_FALSE(session::decode_receipt(again.receipt)->supersedes);
+}
+
 TEST_CASE("a session that has read from a lone owner fails without it, and says why") {
   Owners cluster;
   cluster.cut_off({0});
