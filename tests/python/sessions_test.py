@@ -5,6 +5,7 @@ import json
 import re
 import unittest
 import urllib.request
+from unittest import mock
 
 from local_nodes import LocalNodes, async_client, coterie
 
@@ -128,6 +129,20 @@ class OneSite(WithNodes):
             self.assertEqual(set().union(*threads.map(fill, range(48))), {coterie.Written})
         self.assertLessEqual(len(self.session.token), 3800)
         self.assertEqual(self.at(3, "lww").get(f"{self.key}-0-0").text, "v")
+
+    def test_a_long_token_is_shortened_in_pieces_that_proxies_allow(self):
+        tokens = []
+        for part in range(5):
+            session = coterie.Session()
+            self.at(1, "lww", session=session).batch(
+                [coterie.Request.put(f"{self.key}-{part}-{at}", "v") for at in range(60)])
+            tokens.append(session.token)
+        self.session = coterie.Session(".".join(tokens))
+        self.assertGreater(len(self.session.token), 7000)
+        with mock.patch.object(coterie.sessions, "Call", wraps=coterie.sessions.Call) as calls:
+            self.assertEqual(self.at(3, "lww").get(f"{self.key}-0-0").text, "v")
+        lengths = [len(call.kwargs["headers"]["Coterie-Session"]) for call in calls.call_args_list]
+        self.assertTrue(3800 < max(lengths) <= 7000, lengths)
 
     def test_bad_tokens_are_refused(self):
         for token in ("", "a b", "x\r\nEvil: 1"):

@@ -15,7 +15,7 @@ _HEADER = "Coterie-Session"
 _NEW = "none"
 #: A node's token has at most 3,000 characters, and a cookie may have 4,096 bytes.
 _JOINED_MOST = 3800
-#: One call shortens this many characters. Common proxies allow 8 KiB for a header.
+#: One call sends at most this many characters to be shortened. Proxies allow 8 KiB for a header.
 _PIECE_MOST = 7000
 #: The seconds that a call may spend after its answer on shortening the token.
 _SHORTENING_TIME = 2.0
