@@ -117,7 +117,7 @@ class OneSite(WithNodes):
         third = self.at(3, "lww")
         self.wait_until_cheap(
             lambda: self.assertEqual({third.get(key).text for key in keys}, {"v"}))
-        wait_until(lambda: third.get("another") and len(self.session.token) < 60, "a short token")
+        wait_until(lambda: third.get(keys[0]) and len(self.session.token) < 60, "a short token")
 
     def test_concurrent_batches_keep_the_token_short(self):
         def fill(part):
