@@ -53,6 +53,7 @@ bool Floor::read(ByteReader& in) {
 }
 
 void Receipt::add(const Receipt& step) {
+  cluster = step.cluster;
   epoch = std::max(epoch, step.epoch);
   horizon_ms = std::min(horizon_ms, step.horizon_ms);
   supersedes = false;
@@ -66,6 +67,7 @@ void Receipt::add(const Receipt& step) {
 Bytes encode(const Demand& demand) {
   Bytes bytes;
   ByteWriter out(bytes);
+  out.u32(demand.cluster);
   out.varint(demand.epoch);
   for (const Floor& floor : demand.floors) floor.write(out);
   return bytes;
@@ -74,6 +76,7 @@ Bytes encode(const Demand& demand) {
 Bytes encode(const Receipt& receipt) {
   Bytes bytes;
   ByteWriter out(bytes);
+  out.u32(receipt.cluster);
   out.varint(receipt.epoch);
   out.varint(receipt.horizon_ms);
   out.u8((receipt.is_everywhere ? everywhere_flag : 0) |
@@ -84,13 +87,24 @@ Bytes encode(const Receipt& receipt) {
 
 Result<Demand> decode_demand(BytesView bytes) {
   ByteReader in(bytes);
-  Demand demand{.epoch = in.varint()};
+  Demand demand{.cluster = in.u32(), .epoch = in.varint()};
   bool is_good = in.ok();
   while (is_good && in.left() > 0 && demand.floors.size() < limits::session_floors_a_request) {
     is_good = demand.floors.emplace_back().read(in);
   }
   if (is_good && in.finished()) return demand;
   return fail(ErrorCode::invalid_argument, "the floors of the request's session are malformed");
+}
+
+std::uint32_t tag_of(ClusterId cluster) {
+  return static_cast<std::uint32_t>(cluster.low) | 1;
+}
+
+Result<void> check_cluster(BytesView demand, ClusterId cluster) {
+  const std::uint32_t tag = ByteReader(demand).u32();
+  if (tag == 0 || tag == tag_of(cluster)) return {};
+  return fail(ErrorCode::invalid_argument,
+              "the session belongs to another cluster; begin a new session for this one");
 }
 
 Result<Receipt> decode_receipt(BytesView bytes) {
@@ -100,7 +114,7 @@ Result<Receipt> decode_receipt(BytesView bytes) {
                 "or its context; upgrade all nodes");
   }
   ByteReader in(bytes);
-  Receipt receipt{.epoch = in.varint(), .horizon_ms = in.varint()};
+  Receipt receipt{.cluster = in.u32(), .epoch = in.varint(), .horizon_ms = in.varint()};
   const std::uint8_t flags = in.u8();
   receipt.is_everywhere = (flags & everywhere_flag) != 0;
   receipt.supersedes = (flags & supersedes_flag) != 0;

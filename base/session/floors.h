@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/codec.h"
 #include "base/error.h"
+#include "base/ids.h"
 #include "base/small_vector.h"
 
 namespace coterie::session {
@@ -50,6 +51,8 @@ struct Floor {
 
 /// A session sends this with each request.
 struct Demand {
+  /// The tag_of() the cluster that has answered first, or 0.
+  std::uint32_t cluster = 0;
   /// The number of the newest epoch that the session has met. A node with an older one may have
   /// been removed, so its own copy is not enough.
   std::uint64_t epoch = 0;
@@ -58,6 +61,7 @@ struct Demand {
 
 /// A node sends this with each answer to a session.
 struct Receipt {
+  std::uint32_t cluster = 0;
   std::uint64_t epoch = 0;
   /// The lowest horizon of the answering shard. It is only advice on what to forget.
   std::uint64_t horizon_ms = 0;
@@ -76,6 +80,11 @@ struct Receipt {
 [[nodiscard]] Bytes encode(const Receipt& receipt);
 /// Errors: invalid_argument.
 [[nodiscard]] Result<Demand> decode_demand(BytesView bytes);
+/// Returns a short name of the cluster, which is never 0.
+[[nodiscard]] std::uint32_t tag_of(ClusterId cluster);
+/// Refuses the demand of another cluster's session. An answer would replace floors that still hold
+/// in that cluster.
+[[nodiscard]] Result<void> check_cluster(BytesView demand, ClusterId cluster);
 /// Errors: corrupt; unsupported_version if `bytes` is empty, because an older node has answered.
 [[nodiscard]] Result<Receipt> decode_receipt(BytesView bytes);
 

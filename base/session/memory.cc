@@ -20,7 +20,7 @@ constexpr std::string_view empty_token = "none";
 enum class Part : std::uint8_t { epoch = 1, wide_floor = 2, key_floor = 3 };
 constexpr std::size_t part_checksum_bytes = 2;
 /// The characters of the longest part with an epoch.
-constexpr std::size_t epoch_part_bytes = 18;
+constexpr std::size_t epoch_part_bytes = 24;
 /// The session looks for old floors whenever the horizon has moved this far.
 constexpr std::uint64_t forget_step_ms = 1000;
 
@@ -54,7 +54,7 @@ Scope Scope::of_key(BucketId bucket, BytesView partition_key, BytesView sort_key
 }
 
 Memory::Asked Memory::ask(const Scope& scope) const {
-  Demand demand{.epoch = epoch_};
+  Demand demand{.cluster = cluster_, .epoch = epoch_};
   const auto add_while = [&](const Scope& first, const auto& is_wanted) {
     for (auto at = entries_.lower_bound({first, {}});
          at != entries_.end() && is_wanted(at->first.scope); ++at) {
@@ -84,6 +84,9 @@ Memory::Asked Memory::ask(const Scope& scope) const {
 }
 
 void Memory::note(const Asked& asked, const Receipt& receipt) {
+  if (cluster_ == 0) cluster_ = receipt.cluster;
+  // The first requests of a session may go to two clusters at once.
+  if (receipt.cluster != cluster_) return;
   epoch_ = std::max(epoch_, receipt.epoch);
   if (lacks_times_ && receipt.floor.time_ms != unknown_time) {
     give_time(asked, receipt.floor.time_ms);
@@ -189,6 +192,7 @@ std::string Memory::token() const {
   std::string token;
   Bytes body(1, static_cast<char>(Part::epoch));
   ByteWriter out(body);
+  out.u32(cluster_);
   out.varint(epoch_);
   append_part(token, body);
   for (const auto& [place, entry] : entries_) {
@@ -206,8 +210,10 @@ bool Memory::add_part(BytesView body) {
   ByteReader in(body);
   const auto part = static_cast<Part>(in.u8());
   if (part == Part::epoch) {
+    const std::uint32_t cluster = in.u32();
+    if (cluster_ == 0) cluster_ = cluster;
     epoch_ = std::max(epoch_, in.varint());
-    return in.finished();
+    return in.finished() && (cluster == 0 || cluster == cluster_);
   }
   const std::uint64_t bucket = in.varint();
   const Scope scope{.bucket = static_cast<std::uint32_t>(bucket),

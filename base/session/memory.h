@@ -81,6 +81,7 @@ class Memory {
   std::size_t bytes_most_;
   Entries entries_;
   std::size_t bytes_ = 0;
+  std::uint32_t cluster_ = 0;
   std::uint64_t epoch_ = 0;
   std::uint64_t serial_ = 0;
   std::uint64_t forgotten_ms_ = 0;  // the argument of the last forget_before()

@@ -88,6 +88,10 @@ bool Exchange::find_route() {
     }
     return false;
   }
+  if (route_->handle != get_key && request_.has_header("coterie-at-least")) {
+    refuse(invalid("only the get of one key takes Coterie-At-Least; use Coterie-Session").error());
+    return false;
+  }
   auto parameters = parse_parameters(request_.query, route_->parameters, std::move(path->name));
   if (!accepts(parameters)) return false;
   parameters_ = *std::move(parameters);

@@ -556,6 +556,14 @@ void Service::pass_to(ShardIndex shard, const Incoming& in, const Place& place,
 template <class Request>
 std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Place& place,
                                                     const Request& request, activity::Route route) {
+  if constexpr (requires { request.session; }) {
+    if (!request.session.empty()) {
+      if (auto own = session::check_cluster(request.session, view_->epoch->cluster()); !own) {
+        refuse(in, own.error());
+        return std::nullopt;
+      }
+    }
+  }
   const Instant now = parts_.clock.now();
   Admission::Request asked{.bytes = in.call.bytes,
                            .arrived = in.call.arrived,

@@ -13,7 +13,7 @@ import time
 import unittest
 
 import contract
-from http_cluster import Answer, WithCluster, encoded, key_path
+from http_cluster import Answer, HttpCluster, WithCluster, encoded, key_path
 from cluster import COTERIE, PATIENCE, run, wait_until
 
 KINDS = ("default", "newest", "ordered")
@@ -721,7 +721,7 @@ class Api(WithCluster):
         self.gives(200, self.http.send("GET", "/readyz", headers={"Host": "balancer.test"}))
 
 
-class Sessions(WithCluster):
+class ApiInSessions(WithCluster):
     def in_session(self, method, path, body=None, **query):
         answer = self.http.send(method, path, body, {"Coterie-Session": self.token}, **query)
         self.token = answer.headers["Coterie-Session"]
@@ -759,6 +759,24 @@ class Sessions(WithCluster):
                                       ("invalid_argument", "one", {"Coterie-Session": "AQEA"}),
                                       ("too_large", "one", {"Coterie-Session": "A" * 25000})):
             self.gives(outcome, self.http.send("GET", key_path("default", key), None, headers, r=1))
+        at_least = {"Coterie-At-Least": context}
+        self.gives("invalid_argument", words="only the get of one key",
+                   answer=self.http.send("GET", "/v1/buckets/default/keys", None, at_least))
+
+    def test_another_cluster_refuses_a_token(self):
+        self.token, key, keys = "none", key_path("default", "k"), "/v1/buckets/default/keys"
+        self.gives(204, self.in_session("PUT", key, "v"))
+        own, other = self.token, self.enterContext(HttpCluster(peers=1))
+        other.start()
+        other.admin("index", "create", "default", "by_tag", "--field", "tag")
+        other.wait_for("/v1/buckets/default/indexes/by_tag")
+        self.http = self.enterContext(other.client())
+        for answer in (self.in_session("GET", key), self.in_session("PUT", key, "v"),
+                       self.in_session("GET", keys, key="k"),
+                       self.in_session("DELETE", keys, key="k"),
+                       self.in_session("GET", "/v1/buckets/default/indexes/by_tag")):
+            self.gives("invalid_argument", answer, "another cluster")
+        self.assertEqual(self.token, own)
 
 
 class Coverage(unittest.TestCase):

@@ -96,6 +96,7 @@ struct LocalPut {
 
 /// What this node knows about a key for a session (docs/internals/sessions.md).
 struct SessionStanding {
+  std::uint32_t cluster = 0;  ///< as in session::Demand
   std::uint64_t epoch = 0;
   session::Holders own_site = session::Holders::majority_in({});
   std::uint64_t horizon_ms = 0;         ///< of this node's copy

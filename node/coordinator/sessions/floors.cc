@@ -42,7 +42,8 @@ std::uint64_t floor_time(const Now& now) {
 }
 
 session::Receipt receipt_of(const SessionStanding& standing, const Now& now, bool is_spread) {
-  return {.epoch = standing.epoch,
+  return {.cluster = standing.cluster,
+          .epoch = standing.epoch,
           .horizon_ms = standing.lowest_horizon_ms,
           .floor = {.time_ms = floor_time(now),
                     .holders = is_spread || is_planted("minority counts as spread")

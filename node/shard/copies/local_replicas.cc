@@ -26,7 +26,8 @@ coordinator::SessionStanding LocalReplicas::standing(PartitionId partition, Byte
                                                      std::optional<Instant> session_at) {
   replica::Horizons& horizons = held_.horizons();
   if (session_at) horizons.want(*session_at);
-  coordinator::SessionStanding out{.epoch = held_.epoch().number().number,
+  coordinator::SessionStanding out{.cluster = session::tag_of(held_.epoch().cluster()),
+                                   .epoch = held_.epoch().number().number,
                                    .own_site = own_site_,
                                    .lowest_horizon_ms = horizons.lowest_ms()};
   if (const replica::PartitionCopy* copy = held_.copy(partition)) {

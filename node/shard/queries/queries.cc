@@ -103,6 +103,8 @@ Result<index::Query> Queries::admit(const wire::Find& find) {
   const auto index = find_index(*bucket, find.index);
   if (!index) return std::unexpected(index.error());
   if (auto fine = check_value_sizes(find); !fine) return std::unexpected(fine.error());
+  if (auto own = session::check_cluster(find.session, epoch_->cluster()); !own)
+    return std::unexpected(own.error());
   auto query = index::Query::make(find, *bucket, **index, json_);
   json_.release();
   if (!query) return query;

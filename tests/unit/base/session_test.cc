@@ -111,6 +111,25 @@ TEST_CASE("two tokens with a period between them demand what both do") {
   CHECK(floors_for(both, cart(2)) == floors_for(other, cart(2)));
 }
 
+TEST_CASE("a session belongs to the cluster that has answered first") {
+  const ClusterId own{.high = 1, .low = 10};
+  const ClusterId other{.high = 1, .low = 20};
+  const auto answered_by = [](ClusterId cluster, Memory& memory) {
+    Receipt receipt = receipt_at(5000);
+    receipt.cluster = tag_of(cluster);
+    memory.note(memory.ask(cart(cluster.low)), receipt);
+    return memory.token();
+  };
+  Memory memory = resumed("none");
+  CHECK(check_cluster(memory.ask(cart(1)).demand, other));
+  const std::string token = answered_by(own, memory);
+  CHECK(answered_by(other, memory) == token);
+  CHECK(check_cluster(resumed(token).ask(cart(1)).demand, own));
+  CHECK_FALSE(check_cluster(resumed(token).ask(cart(1)).demand, other));
+  Memory stranger = resumed("none");
+  CHECK_FALSE(resumed(token).add_token(answered_by(other, stranger)));
+}
+
 TEST_CASE("a damaged token is refused") {
   Memory memory = resumed("none");
   memory.note(memory.ask(cart(1)), receipt_at(5000));
