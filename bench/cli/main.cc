@@ -1,10 +1,13 @@
 #include <atomic>
 #include <csignal>
 #include <cstdio>
+#include <filesystem>
 #include <fstream>
 #include <initializer_list>
 #include <iterator>
+#include <set>
 #include <string>
+#include <system_error>
 #include <type_traits>
 #include <variant>
 
@@ -28,7 +31,8 @@ int complain(const Error& error) {
   switch (error.code) {
     case ErrorCode::unavailable:
       std::fprintf(stderr,
-                   "Is a node running there? --seed names the client address of any node.\n");
+                   "Is a node running there? --seed names the client address of any node%s.\n",
+                   error.message.contains("admin") ? ", and --admin its admin address" : "");
       return static_cast<int>(Exit::unavailable);
     case ErrorCode::invalid_argument:
     case ErrorCode::not_found:
@@ -65,8 +69,17 @@ void say(const std::string& line) {
 
 /// Checks the paths before a measurement that may take hours. An empty path is not used.
 Result<void> check_paths(const std::string& directory, std::initializer_list<std::string> files) {
+  std::set<std::filesystem::path> seen;
   for (const std::string& file : files) {
     if (auto fit = check_file_argument(file); !fit) return fit;
+    std::error_code error;
+    if (file.empty() || std::filesystem::is_character_file(file, error)) continue;
+    const auto path =
+        std::filesystem::weakly_canonical(std::filesystem::absolute(file, error), error);
+    if (!error && !seen.insert(path).second) {
+      return fail(ErrorCode::invalid_argument,
+                  "two options name the file " + file + ", so one would overwrite the other");
+    }
   }
   return check_directory_argument(directory);
 }

@@ -129,13 +129,16 @@ Result<History> read_history(std::istream& in, const std::string& file_name) {
   try {
     std::string text;
     if (!std::getline(in, text)) throw std::invalid_argument("it is empty, or cannot be read");
+    if (text.contains('\0')) throw std::invalid_argument("it is not text in UTF-8");
     const Line head = Line::parse(text);
     History history = history_in(head);
     const auto count = number_of<std::size_t>(head.at("operations"));
     // The final reads come on top of the limit of a run.
     if (count > 2 * operations_most) throw std::invalid_argument("it has too many operations");
     for (++number; std::getline(in, text); ++number) {
-      if (number > count + 1) throw std::invalid_argument("it goes on after its last operation");
+      if (text.find_first_not_of(" \t\r") == std::string::npos) continue;
+      if (history.operations.size() == count)
+        throw std::invalid_argument("it goes on after its last operation");
       history.operations.push_back(operation_in(Line::parse(text)));
     }
     if (history.operations.size() == count) return history;

@@ -86,7 +86,7 @@ class SoundNodes(Verifying):
         for each in operations:
             if each["part"] == counters and "final" in each:
                 each["values"] = [0]
-        pathlib.Path(history).write_text("\n".join([head, *map(json.dumps, operations)]))
+        pathlib.Path(history).write_text("\r\n".join([head, *map(json.dumps, operations), "\n"]))
         examples = self.verify("--judge", history, code=1)["examples"]
         self.assertEqual({example["rule"] for example in examples}, {"lost"})
         pathlib.Path(history).write_text("\n".join([head, *lines[:-1]]))
@@ -167,6 +167,7 @@ class SoundNodes(Verifying):
             "--local --html=/nowhere/page.html": "cannot be written",
             "--local --judge=file": "omit --local",
             "--judge=/dev/null": "empty",
+            f"--local --history={self.folder}/same --html={self.folder}/./same": "overwrite",
         }.items():
             code, _, errors = run([*VERIFY, *words.split()])
             self.assertEqual(code, 2, words)
