@@ -616,7 +616,7 @@ components:
         | 503 | `unavailable`, `overloaded`, `expired`: nothing was executed; try another node |
         | 504 | `unknown_outcome`: the write may have been executed |
         | 507 | `read_only`, `hints_full`, `refused` (the bucket is at its size limit) |
-        | 500 | any other |
+        | 500 | `unsupported_version` (a node runs an older release), and any other |
       headers:
         Retry-After: {description: "The seconds to wait, rounded up. Present with 429, and with a 503 whose error has `retry_after_ms`.", schema: {type: string, pattern: "^[0-9]+$"}}
         Coterie-Warning: {$ref: "#/components/headers/Warning"}

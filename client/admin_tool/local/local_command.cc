@@ -286,8 +286,8 @@ void declare_local(OptionList& list, LocalOptions& own) {
            {.is_required = true,
             .choices = {"start", "status", "kill", "restart", "stop", "delete", "cut", "heal"}});
   list.add("NUMBER", own.node,
-           "the node to act on, as 3 or node3; without it, all nodes. cut takes the nodes or sites "
-           "of one side, as 1,2 or west; without them, it separates all sites");
+           "the node to act on, as 3 or node3; without it, all nodes, but kill needs it. cut takes "
+           "the nodes or sites of one side, as 1,2 or west; without them, it separates all sites");
   list.add("--nodes", own.count,
            "for start: the number of nodes; the default for a new cluster is 3");
   list.add(

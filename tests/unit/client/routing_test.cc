@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "base/session/floors.h"
 #include "tests/unit/client/fake_cluster.h"
 
 namespace coterie::routing_test {
@@ -52,6 +53,10 @@ TEST_CASE("a node that is not alive is asked only where no owner lives") {
 TEST_CASE("without owners, a get with a context goes to a fallback, but a session's get does not") {
   Bench bench;
   bench.cluster.use_sloppy_bucket();
+  bench.cluster.answer = [](const Request&) {
+    const Bytes receipt = session::encode(session::Receipt());
+    return Answer::of(wire::GetReply{.receipt = receipt});
+  };
   const auto owners = bench.owners("key");
   for (const std::size_t owner : owners) bench.cluster.liveness[owner] = wire::Liveness::dead;
   const auto has_asked_an_owner = [&] {
@@ -59,7 +64,7 @@ TEST_CASE("without owners, a get with a context goes to a fallback, but a sessio
   };
   REQUIRE(bench.get("key", {.at_least = client::Context::from_bytes("c")}));
   CHECK_FALSE(has_asked_an_owner());
-  (void)bench.get("key", {.session = client::Session::begin()});
+  REQUIRE(bench.get("key", {.session = client::Session::begin()}));
   CHECK(has_asked_an_owner());
 }
 
