@@ -26,13 +26,13 @@ namespace {
 std::atomic<bool> interrupted = false;
 static_assert(std::atomic<bool>::is_always_lock_free, "a signal handler sets it");
 
-int complain(const Error& error) {
+int complain(const Error& error, const char* other_ports = "") {
   std::fprintf(stderr, "coterie-bench: %s\n", error.message.c_str());
   switch (error.code) {
     case ErrorCode::unavailable:
       std::fprintf(stderr,
                    "Is a node running there? --seed names the client address of any node%s.\n",
-                   error.message.contains("admin") ? ", and --admin its admin address" : "");
+                   other_ports);
       return static_cast<int>(Exit::unavailable);
     case ErrorCode::invalid_argument:
     case ErrorCode::not_found:
@@ -172,7 +172,7 @@ int measure(const verify::Settings& settings) {
   const auto conclusion = verify::run(settings, say, interrupted);
   if (!conclusion) {
     // The code 1 is kept for violations.
-    const int code = complain(conclusion.error());
+    const int code = complain(conclusion.error(), ", and --admin its admin address");
     return code == static_cast<int>(Exit::failed) ? static_cast<int>(Exit::inconclusive) : code;
   }
   if (*conclusion == verify::Conclusion::violated) return static_cast<int>(Exit::failed);

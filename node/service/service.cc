@@ -65,12 +65,6 @@ bool is_write(const Request& request) {
   return std::is_same_v<Request, wire::Put>;
 }
 
-/// Sessions read only from owners, because no horizon accounts for the hints of fallbacks.
-template <class Read>
-wire::Sloppy sloppy_of(const Read& read) {
-  return read.session.empty() ? read.sloppy : wire::Sloppy::no;
-}
-
 }  // namespace
 
 Service::Service(const Parts& parts, const Options& options)
@@ -459,6 +453,10 @@ Result<Service::Place> Service::find(const wire::Key& key, wire::Sloppy sloppy, 
 
 template <class Request>
 bool Service::is_ours(const Incoming& in, const Place& place, const Request& request) {
+  if (auto own = check_session(request, *view_->epoch); !own) {
+    refuse(in, own.error());
+    return false;
+  }
   const PartitionId partition = place.asked.partition;
   RequestId put;
   if constexpr (std::is_same_v<Request, wire::Put>) put = request.id;
@@ -556,14 +554,6 @@ void Service::pass_to(ShardIndex shard, const Incoming& in, const Place& place,
 template <class Request>
 std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Place& place,
                                                     const Request& request, activity::Route route) {
-  if constexpr (requires { request.session; }) {
-    if (!request.session.empty()) {
-      if (auto own = session::check_cluster(request.session, view_->epoch->cluster()); !own) {
-        refuse(in, own.error());
-        return std::nullopt;
-      }
-    }
-  }
   const Instant now = parts_.clock.now();
   Admission::Request asked{.bytes = in.call.bytes,
                            .arrived = in.call.arrived,

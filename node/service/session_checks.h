@@ -2,7 +2,10 @@
 
 #include <type_traits>
 
+#include "base/error.h"
+#include "base/session/floors.h"
 #include "base/wire/messages.h"
+#include "ring/epoch.h"
 
 namespace coterie::service {
 
@@ -14,6 +17,21 @@ template <class Request>
   }
   if constexpr (requires { request.session; }) return !request.session.empty();
   return false;
+}
+
+/// Sessions read only from owners, because no horizon accounts for the hints of fallbacks.
+template <class Read>
+[[nodiscard]] wire::Sloppy sloppy_of(const Read& read) {
+  return read.session.empty() ? read.sloppy : wire::Sloppy::no;
+}
+
+/// Refuses the request of another cluster's session.
+template <class Request>
+[[nodiscard]] Result<void> check_session(const Request& request, const Epoch& epoch) {
+  if constexpr (requires { request.session; }) {
+    if (!request.session.empty()) return session::check_cluster(request.session, epoch.cluster());
+  }
+  return {};
 }
 
 }  // namespace coterie::service
