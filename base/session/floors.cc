@@ -53,7 +53,7 @@ bool Floor::read(ByteReader& in) {
 }
 
 void Receipt::add(const Receipt& step) {
-  cluster = step.cluster;
+  if (cluster == 0) cluster = step.cluster;
   epoch = std::max(epoch, step.epoch);
   horizon_ms = std::min(horizon_ms, step.horizon_ms);
   supersedes = false;

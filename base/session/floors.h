@@ -61,7 +61,7 @@ struct Demand {
 
 /// A node sends this with each answer to a session.
 struct Receipt {
-  std::uint32_t cluster = 0;
+  std::uint32_t cluster = 0;  ///< as in Demand; 0 if the answer has needed no owner
   std::uint64_t epoch = 0;
   /// The lowest horizon of the answering shard. It is only advice on what to forget.
   std::uint64_t horizon_ms = 0;

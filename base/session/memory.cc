@@ -85,8 +85,6 @@ Memory::Asked Memory::ask(const Scope& scope) const {
 
 void Memory::note(const Asked& asked, const Receipt& receipt) {
   if (cluster_ == 0) cluster_ = receipt.cluster;
-  // The first requests of a session may go to two clusters at once.
-  if (receipt.cluster != cluster_) return;
   epoch_ = std::max(epoch_, receipt.epoch);
   if (lacks_times_ && receipt.floor.time_ms != unknown_time) {
     give_time(asked, receipt.floor.time_ms);
@@ -212,8 +210,9 @@ bool Memory::add_part(BytesView body) {
   if (part == Part::epoch) {
     const std::uint32_t cluster = in.u32();
     if (cluster_ == 0) cluster_ = cluster;
+    has_two_clusters_ = has_two_clusters_ || (cluster != 0 && cluster != cluster_);
     epoch_ = std::max(epoch_, in.varint());
-    return in.finished() && (cluster == 0 || cluster == cluster_);
+    return in.finished();
   }
   const std::uint64_t bucket = in.varint();
   const Scope scope{.bucket = static_cast<std::uint32_t>(bucket),
@@ -244,6 +243,10 @@ Result<void> Memory::add_token(std::string_view token) {
               ByteReader(BytesView(part).substr(body.size())).u16() ==
                   static_cast<std::uint16_t>(hash64(body)) &&
               add_part(body);
+  }
+  if (is_good && has_two_clusters_) {
+    return fail(ErrorCode::invalid_argument,
+                "the token joins sessions of two clusters; begin a new session for each");
   }
   if (is_good) return {};
   return fail(ErrorCode::invalid_argument,

@@ -85,7 +85,8 @@ class Memory {
   std::uint64_t epoch_ = 0;
   std::uint64_t serial_ = 0;
   std::uint64_t forgotten_ms_ = 0;  // the argument of the last forget_before()
-  bool lacks_times_ = false;        // false if no floor has unknown_time
+  bool has_two_clusters_ = false;
+  bool lacks_times_ = false;  // false if no floor has unknown_time
 };
 
 }  // namespace coterie::session

@@ -769,12 +769,18 @@ class ApiInSessions(WithCluster):
         own, other = self.token, self.enterContext(HttpCluster(peers=1))
         other.start()
         other.admin("index", "create", "default", "by_tag", "--field", "tag")
-        other.wait_for("/v1/buckets/default/indexes/by_tag")
+        index = "/v1/buckets/default/indexes/by_tag"
+        other.wait_for(index)
         self.http = self.enterContext(other.client())
+        self.token = "none"
+        self.assertEqual(self.in_session("GET", index).json["records"], [])
+        self.assertIn(".", self.token)
+        self.gives("invalid_argument", self.client().send(
+            "GET", key, None, {"Coterie-Session": self.token}), "another cluster")
+        self.token = own
         for answer in (self.in_session("GET", key), self.in_session("PUT", key, "v"),
                        self.in_session("GET", keys, key="k"),
-                       self.in_session("DELETE", keys, key="k"),
-                       self.in_session("GET", "/v1/buckets/default/indexes/by_tag")):
+                       self.in_session("DELETE", keys, key="k"), self.in_session("GET", index)):
             self.gives("invalid_argument", answer, "another cluster")
         self.assertEqual(self.token, own)
 

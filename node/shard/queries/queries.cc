@@ -150,6 +150,7 @@ void Queries::find(const wire::Find& find, Duration timeout, Then then) {
 /// Takes the entries of a round for a session. Returns false if more owners must be asked.
 bool Queries::meets_floors(Running& running, std::uint64_t horizon_ms) {
   const coordinator::SessionStanding standing{
+      .cluster = session::tag_of(epoch_->cluster()),
       .epoch = epoch_->number().number,
       .own_site = session::Holders::majority_in(site_in_ring(*epoch_, gatherer_.self())),
       .horizon_ms = horizon_ms,

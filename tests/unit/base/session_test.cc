@@ -123,11 +123,15 @@ TEST_CASE("a session belongs to the cluster that has answered first") {
   Memory memory = resumed("none");
   CHECK(check_cluster(memory.ask(cart(1)).demand, other));
   const std::string token = answered_by(own, memory);
-  CHECK(answered_by(other, memory) == token);
+  CHECK(answered_by(other, memory).size() > token.size());
+  CHECK(check_cluster(memory.ask(cart(1)).demand, own));
   CHECK(check_cluster(resumed(token).ask(cart(1)).demand, own));
   CHECK_FALSE(check_cluster(resumed(token).ask(cart(1)).demand, other));
   Memory stranger = resumed("none");
-  CHECK_FALSE(resumed(token).add_token(answered_by(other, stranger)));
+  CHECK(resumed(token)
+            .add_token(answered_by(other, stranger))
+            .error()
+            .message.contains("two clusters"));
 }
 
 TEST_CASE("a damaged token is refused") {
