@@ -45,7 +45,8 @@ void PageRepair::send(Parts& parts, const Start& start, const Merged& merged, st
 }
 
 void PageRepair::on_stored(std::uint8_t owner) {
-  if (unanswered_[owner] > 0 && --unanswered_[owner] == 0) waiting_ &= ~only(owner);
+  if (unanswered_[owner] == 0) return;
+  if (--unanswered_[owner] == 0) waiting_ &= ~only(owner);
 }
 
 }  // namespace coterie::coordinator

@@ -163,7 +163,8 @@ class SessionActivity final : public Activity {
     return hosts_[users_.at(user).host].core;
   }
 
-  void get(std::size_t user, Ladder& ladder, std::function<void(const client::Context*)> then) {
+  void get(std::size_t user, Ladder& ladder,
+           const std::function<void(const client::Context*)>& then) {
     const auto take = [=, this, &ladder,
                        floor = ladder.floors[user]](const Result<client::GetResult>& read) {
       if (read) observe(user, ladder, floor, read->siblings, true);

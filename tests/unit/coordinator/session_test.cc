@@ -37,18 +37,21 @@ struct Owners : Cluster {
     return get_now(at, session_test::key, {.r = 1, .at_least = context});
   }
 
-  const ClientAnswer& noted(const session::Memory::Asked& asked, const ClientAnswer& got) {
+  void note(const session::Memory::Asked& asked, const ClientAnswer& got) {
     if (got.is_ok()) memory.note(asked, session::decode_receipt(got.receipt).value());
-    return got;
   }
   const ClientAnswer& get_in_session(std::size_t at) {
     const auto asked = memory.ask(scope);
-    return noted(asked, get_now(at, session_test::key, {.r = 1, .session = asked.demand}));
+    const ClientAnswer& got = get_now(at, session_test::key, {.r = 1, .session = asked.demand});
+    note(asked, got);
+    return got;
   }
   const ClientAnswer& put_in_session(std::size_t at, BytesView value, PutOptions options = {}) {
     const auto asked = memory.ask(scope);
     options.session = asked.demand;
-    return noted(asked, put_now(at, session_test::key, value, options));
+    const ClientAnswer& got = put_now(at, session_test::key, value, options);
+    note(asked, got);
+    return got;
   }
   [[nodiscard]] std::uint64_t extra_requests(std::size_t at) {
     const coordinator::Counters& counters = nodes[at]->coordinator().counters();
