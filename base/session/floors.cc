@@ -104,7 +104,8 @@ Result<void> check_cluster(BytesView demand, ClusterId cluster) {
   const std::uint32_t tag = ByteReader(demand).u32();
   if (tag == 0 || tag == tag_of(cluster)) return {};
   return fail(ErrorCode::invalid_argument,
-              "the session belongs to another cluster; begin a new session for this one");
+              "the session belongs to another cluster; begin a new session for this one",
+              ErrorReason::bad_session);
 }
 
 Result<Receipt> decode_receipt(BytesView bytes) {

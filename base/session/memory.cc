@@ -85,7 +85,7 @@ Memory::Asked Memory::ask(const Scope& scope) const {
 
 void Memory::note(const Asked& asked, const Receipt& receipt) {
   if (cluster_ == 0) cluster_ = receipt.cluster;
-  epoch_ = std::max(epoch_, receipt.epoch);
+  if (receipt.cluster == cluster_ || receipt.cluster == 0) epoch_ = std::max(epoch_, receipt.epoch);
   if (lacks_times_ && receipt.floor.time_ms != unknown_time) {
     give_time(asked, receipt.floor.time_ms);
   }
@@ -246,12 +246,14 @@ Result<void> Memory::add_token(std::string_view token) {
   }
   if (is_good && has_two_clusters_) {
     return fail(ErrorCode::invalid_argument,
-                "the token joins sessions of two clusters; begin a new session for each");
+                "the token joins sessions of two clusters; begin a new session for each",
+                ErrorReason::bad_session);
   }
   if (is_good) return {};
   return fail(ErrorCode::invalid_argument,
               "the session's token is damaged; pass it on unchanged, or begin a new session with "
-              "the token `none`");
+              "the token `none`",
+              ErrorReason::bad_session);
 }
 
 }  // namespace coterie::session

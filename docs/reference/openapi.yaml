@@ -657,7 +657,7 @@ components:
         executed: {enum: ["no", unknown], description: "With `unknown`, the write may have been executed, or may still be."}
         retryable: {type: boolean, description: "True if it is safe to repeat the request, and it may succeed later or at another node."}
         retry_after_ms: {type: integer, description: How long to wait before the request is repeated.}
-        reason: {type: string, description: "`rate_limited` if the bucket is above its rate limit. Further reasons may be added."}
+        reason: {type: string, description: "`rate_limited` if the bucket is above its rate limit, and `bad_session` if the client must begin a new session. Further reasons may be added."}
 
     Record:
       type: object

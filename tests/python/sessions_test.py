@@ -146,9 +146,9 @@ class OneSite(WithNodes):
 
     def test_bad_tokens_are_refused(self):
         for token in ("", "a b", "x\r\nEvil: 1"):
-            self.assertRaises(coterie.InvalidArgument, coterie.Session, token)
+            self.assertRaises(coterie.BadSession, coterie.Session, token)
         self.assertRaises(TypeError, self.at, 1, session="none")
-        with self.assertRaisesRegex(coterie.InvalidArgument, "token is damaged"):
+        with self.assertRaisesRegex(coterie.BadSession, "token is damaged"):
             self.at(1, session=coterie.Session("AAAAAAAA")).put(self.key, "v")
         self.assertIsNone(self.at(1, r="all").get(self.key).text)
 

@@ -782,6 +782,7 @@ class ApiInSessions(WithCluster):
                        self.in_session("GET", keys, key="k"),
                        self.in_session("DELETE", keys, key="k"), self.in_session("GET", index)):
             self.gives("invalid_argument", answer, "another cluster")
+            self.assertEqual(answer.error["reason"], "bad_session")
         self.assertEqual(self.token, own)
 
 

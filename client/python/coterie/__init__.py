@@ -11,9 +11,9 @@ AsyncClient has the same calls for asyncio.
 from .blocking import Bucket, Client, Lock
 from .bucket import AsyncBucket
 from .client import AsyncClient
-from .errors import (AccessDenied, ConditionFailed, CoterieWarning, Error, InvalidArgument,
-                     LockLost, PartlyDeleted, RateLimited, TooManySiblings, Unavailable,
-                     UnknownOutcome, WrongType)
+from .errors import (AccessDenied, BadSession, ConditionFailed, CoterieWarning, Error,
+                     InvalidArgument, LockLost, PartlyDeleted, RateLimited, TooManySiblings,
+                     Unavailable, UnknownOutcome, WrongType)
 from .feed import ChangePage, Complete, Event, Gap, KeyDeleted, RecordChanged
 from .lock import AsyncLock
 from .records import DELETE, Changed, Deletion, Record, Resolver, Value, Written, keep_newest
@@ -24,10 +24,10 @@ from .transactions import Applied, Found, Step
 __version__ = "0.4.0"
 
 __all__ = [
-    "AccessDenied", "Applied", "AsyncBucket", "AsyncClient", "AsyncLock", "Bucket", "ChangePage",
-    "Changed", "Client", "Complete", "ConditionFailed", "CoterieWarning", "DELETE", "Deletion",
-    "Error", "Event", "Found", "Gap", "InvalidArgument", "KeyDeleted", "Lock", "LockLost",
-    "Operation", "PartlyDeleted", "RateLimited", "Record", "RecordChanged", "Request", "Resolver",
-    "Session", "Step", "TooManySiblings", "Unavailable", "UnknownOutcome", "Value", "Written",
-    "WrongType", "keep_newest",
+    "AccessDenied", "Applied", "AsyncBucket", "AsyncClient", "AsyncLock", "BadSession", "Bucket",
+    "ChangePage", "Changed", "Client", "Complete", "ConditionFailed", "CoterieWarning", "DELETE",
+    "Deletion", "Error", "Event", "Found", "Gap", "InvalidArgument", "KeyDeleted", "Lock",
+    "LockLost", "Operation", "PartlyDeleted", "RateLimited", "Record", "RecordChanged", "Request",
+    "Resolver", "Session", "Step", "TooManySiblings", "Unavailable", "UnknownOutcome", "Value",
+    "Written", "WrongType", "keep_newest",
 ]

@@ -56,6 +56,10 @@ class InvalidArgument(Error):
     """The call is wrong, or exceeds a limit."""
 
 
+class BadSession(InvalidArgument):
+    """The session's token is damaged, or belongs to another cluster. Begin a new session."""
+
+
 class AccessDenied(Error):
     """The log-in has failed, or the user lacks a right."""
 
@@ -88,6 +92,7 @@ _CLASSES = {
     "wrong_type": WrongType, "too_many_siblings": TooManySiblings,
     "condition_failed": ConditionFailed,
 }
+_REASONS = {"rate_limited": RateLimited, "bad_session": BadSession}
 
 
 def error_from(document: Any) -> Error:
@@ -95,7 +100,7 @@ def error_from(document: Any) -> Error:
     code, message = document["code"], document["message"]
     if document["executed"] != "no":
         return UnknownOutcome(code, message)
-    kind = RateLimited if document.get("reason") == "rate_limited" else _CLASSES.get(code, Error)
+    kind = _REASONS.get(document.get("reason")) or _CLASSES.get(code, Error)
     # The session has already waited for a new bucket to appear, so an unknown bucket is final.
     return kind(code, message, document["retryable"] and code != "unknown_bucket",
                 document.get("retry_after_ms", 0) / 1000)

@@ -9,7 +9,7 @@ import threading
 
 from . import _session
 from ._session import Answer, Call, Deadline
-from .errors import Error, invalid
+from .errors import BadSession, Error
 
 _HEADER = "Coterie-Session"
 _NEW = "none"
@@ -33,7 +33,8 @@ class Session:
         if not isinstance(token, str):
             raise TypeError(f"a session's token is a str, not {type(token).__name__}")
         if not re.fullmatch(r"[\w-]{1,500}(\.[\w-]{1,500})*", token, re.ASCII):
-            raise invalid("the session's token is damaged; pass `Session.token` on unchanged")
+            raise BadSession("invalid_argument",
+                             "the session's token is damaged; pass `Session.token` on unchanged")
         self._lock = threading.Lock()
         self._parts = _parts_of(token)
 

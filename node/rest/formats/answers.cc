@@ -125,6 +125,7 @@ void write_error(JsonWriter& json, const Error& error, bool is_final) {
   json.key("executed").text(is_in_doubt ? "unknown" : "no");
   json.key("retryable").truth(may_pass && !is_in_doubt && !is_final);
   if (is_above_rate(error)) json.key("reason").text("rate_limited");
+  if (error.reason == ErrorReason::bad_session) json.key("reason").text("bad_session");
   if (error.retry_after_ms != 0 && !is_in_doubt)
     json.key("retry_after_ms").number(error.retry_after_ms);
   json.close('}');

@@ -117,6 +117,7 @@ TEST_CASE("a session belongs to the cluster that has answered first") {
   const auto answered_by = [](ClusterId cluster, Memory& memory) {
     Receipt receipt = receipt_at(5000);
     receipt.cluster = tag_of(cluster);
+    receipt.epoch = cluster.low;
     memory.note(memory.ask(cart(cluster.low)), receipt);
     return memory.token();
   };
@@ -125,8 +126,10 @@ TEST_CASE("a session belongs to the cluster that has answered first") {
   const std::string token = answered_by(own, memory);
   CHECK(answered_by(other, memory).size() > token.size());
   CHECK(check_cluster(memory.ask(cart(1)).demand, own));
+  CHECK(decode_demand(memory.ask(cart(1)).demand).value().epoch == own.low);
   CHECK(check_cluster(resumed(token).ask(cart(1)).demand, own));
-  CHECK_FALSE(check_cluster(resumed(token).ask(cart(1)).demand, other));
+  CHECK(check_cluster(resumed(token).ask(cart(1)).demand, other).error().reason ==
+        ErrorReason::bad_session);
   Memory stranger = resumed("none");
   CHECK(resumed(token)
             .add_token(answered_by(other, stranger))
