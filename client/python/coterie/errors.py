@@ -92,7 +92,7 @@ _CLASSES = {
     "wrong_type": WrongType, "too_many_siblings": TooManySiblings,
     "condition_failed": ConditionFailed,
 }
-_REASONS = {"rate_limited": RateLimited, "bad_session": BadSession}
+_REASONS: dict[str, type[Error]] = {"rate_limited": RateLimited, "bad_session": BadSession}
 
 
 def error_from(document: Any) -> Error:
