@@ -92,7 +92,7 @@ _CLASSES = {
     "wrong_type": WrongType, "too_many_siblings": TooManySiblings,
     "condition_failed": ConditionFailed,
 }
-_REASONS: dict[str, type[Error]] = {"rate_limited": RateLimited, "bad_session": BadSession}
+_REASONS = {"rate_limited": RateLimited, "bad_session": BadSession}
 
 
 def error_from(document: Any) -> Error:
@@ -100,7 +100,7 @@ def error_from(document: Any) -> Error:
     code, message = document["code"], document["message"]
     if document["executed"] != "no":
         return UnknownOutcome(code, message)
-    kind = _REASONS.get(document.get("reason")) or _CLASSES.get(code, Error)
+    kind = _REASONS.get(document.get("reason"), _CLASSES.get(code, Error))
     # The session has already waited for a new bucket to appear, so an unknown bucket is final.
     return kind(code, message, document["retryable"] and code != "unknown_bucket",
                 document.get("retry_after_ms", 0) / 1000)
