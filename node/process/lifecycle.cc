@@ -66,6 +66,7 @@ void Lifecycle::start(Transport& transport, Datagrams& datagrams) {
   // The shards have not started yet, so announce all copies as unsure to keep them out of quorums.
   // The shards later report which copies really are unsure.
   if (control_.recovery() || control_.is_member()) control_.note_unsure(all_partitions);
+  is_new_ = !control_.recovery() && !control_.is_member();
   control_.start(transport, datagrams);
 }
 

@@ -99,6 +99,8 @@ class Lifecycle final : public Mesh {
   /// writes.
   [[nodiscard]] bool is_serving() const { return has_begun() && control_.is_clock_settled(); }
   [[nodiscard]] std::string obstacle() const { return parts_.obstacle ? parts_.obstacle() : ""; }
+  /// Returns true if this node has started without a cluster, and does not serve yet.
+  [[nodiscard]] bool is_newcomer() const { return is_new_ && !is_serving() && !is_retired_; }
   /// Returns true if the Redis and S3 ports take connections.
   [[nodiscard]] bool serves_ports() const { return is_serving() && obstacle().empty(); }
   /// Checks the hello of a new connection. `role` says whether it arrived at the client door or the
@@ -178,6 +180,7 @@ class Lifecycle final : public Mesh {
   std::map<ShardIndex, std::vector<SlowNode>> slow_;
   std::map<ShardIndex, Unconfirmed> unconfirmed_;
   DiskWatch disks_{parts_.log};
+  bool is_new_ = false;      // this node had no cluster at its start
   bool is_retired_ = false;  // this node is not a member, or is being removed as dead
   bool is_stop_announced_ = false;
   bool wants_restart_ = false;

@@ -13,8 +13,9 @@
 namespace coterie {
 namespace {
 
-/// While the node starts, this many clients of other protocols wait for it, each for this long.
-/// Some client libraries give up for good if a new connection begins with an error.
+/// While the node starts, this many connections wait for it, each for this long. Some client
+/// libraries of other protocols give up for good if a new connection begins with an error. Peers
+/// wait only for a newcomer, because they can hear of its join sooner than it does.
 constexpr std::size_t early_sockets_most = 256;
 constexpr auto early_patience = std::chrono::seconds(2);
 constexpr auto early_look = std::chrono::milliseconds(10);
@@ -54,7 +55,12 @@ Result<void> Listeners::open(const Config::Doors& at) {
   gossip_ = *std::move(gossip);
   auto peer = UvListener::listen(
       parts_.loop, *peer_at,
-      [this](GreetedSocket socket) { on_data_hello(std::move(socket), wire::Role::peer); },
+      [this](GreetedSocket socket) {
+        if (socket.theirs.view().role == wire::Role::peer) {
+          return on_early_socket(std::nullopt, std::move(socket));
+        }
+        on_data_hello(std::move(socket), wire::Role::peer);
+      },
       for_nodes);
   if (!peer) return std::unexpected(peer.error());
   peer_ = *std::move(peer);
@@ -78,7 +84,7 @@ Result<void> Listeners::open_ports(int descriptors) {
     const std::string section = port.setting.substr(0, port.setting.find('.'));
     auto listener = UvListener::listen(parts_.loop, *at,
                                        [this, index = ports_.size()](GreetedSocket socket) {
-                                         on_port_socket(index, std::move(socket));
+                                         on_early_socket(index, std::move(socket));
                                        },
                                        {.descriptors = descriptors,
                                         .foreign_refusal = port.refusal,
@@ -93,27 +99,33 @@ Result<void> Listeners::open_ports(int descriptors) {
   return {};
 }
 
-void Listeners::on_port_socket(std::size_t port, GreetedSocket socket) {
-  if (parts_.lifecycle.serves_ports()) return parts_.shards.adopt(port, std::move(socket));
+void Listeners::on_early_socket(std::optional<std::size_t> port, GreetedSocket socket) {
   early_sockets_.push_back({port, std::move(socket), parts_.loop.clock().now() + early_patience});
   look_at_early_sockets();
 }
 
 void Listeners::look_at_early_sockets() {
   const Instant now = parts_.loop.clock().now();
-  for (; !early_sockets_.empty(); early_sockets_.pop_front()) {
-    EarlySocket& first = early_sockets_.front();
-    if (parts_.lifecycle.serves_ports()) {
-      parts_.shards.adopt(first.port, std::move(first.socket));
-      continue;
+  for (auto left = std::exchange(early_sockets_, {}); !left.empty(); left.pop_front()) {
+    EarlySocket& first = left.front();
+    const bool is_early =
+        first.port ? !parts_.lifecycle.serves_ports() : parts_.lifecycle.is_newcomer();
+    if (is_early && now < first.until && left.size() <= early_sockets_most) {
+      early_sockets_.push_back(std::move(first));
+    } else if (first.port) {
+      on_port_socket(*first.port, std::move(first.socket));
+    } else {
+      on_data_hello(std::move(first.socket), wire::Role::peer);
     }
-    if (now < first.until && early_sockets_.size() <= early_sockets_most) {
-      return early_alarm_.set(now + early_look);
-    }
-    const Error why{.code = ErrorCode::unavailable,
-                    .message = "the node is still starting; try again later"};
-    close_with(std::move(first.socket), parts_.shards.ports()[first.port].refusal(why));
   }
+  if (!early_sockets_.empty()) early_alarm_.set(now + early_look);
+}
+
+void Listeners::on_port_socket(std::size_t port, GreetedSocket socket) {
+  if (parts_.lifecycle.serves_ports()) return parts_.shards.adopt(port, std::move(socket));
+  const Error why{.code = ErrorCode::unavailable,
+                  .message = "the node is still starting; try again later"};
+  close_with(std::move(socket), parts_.shards.ports()[port].refusal(why));
 }
 
 void Listeners::close_to_shards() {

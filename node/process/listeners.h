@@ -2,6 +2,7 @@
 
 #include <deque>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "base/env/uv/uv_datagrams.h"
@@ -53,8 +54,9 @@ class Listeners {
 
  private:
   [[nodiscard]] Result<void> open_ports(int descriptors);
-  void on_port_socket(std::size_t port, GreetedSocket socket);
+  void on_early_socket(std::optional<std::size_t> port, GreetedSocket socket);
   void look_at_early_sockets();
+  void on_port_socket(std::size_t port, GreetedSocket socket);
   void on_gossip_hello(GreetedSocket socket);
   void on_data_hello(GreetedSocket socket, wire::Role role);
   void tell_of_descriptors();
@@ -66,9 +68,9 @@ class Listeners {
   std::unique_ptr<UvListener> peer_;
   std::unique_ptr<UvListener> client_;
   std::vector<std::unique_ptr<UvListener>> ports_;
-  /// A connection to one of `ports_` that waits until the node serves.
+  /// A connection that waits until the node serves.
   struct EarlySocket {
-    std::size_t port = 0;
+    std::optional<std::size_t> port;  // the index in `ports_`; empty for the peer door
     GreetedSocket socket;
     Instant until;
   };

@@ -1,12 +1,30 @@
 """New nodes find their cluster, and the autopilot joins them."""
 
+import pathlib
+import socket
+import struct
+import time
 import unittest
 
-from cluster import wait_until
+from cluster import PATIENCE, wait_until
 from load import Load
 from piloted_cluster import PilotedCluster, RedisWriter, verdict, wait_for_verdict
 from redis_cluster import BUCKETS, answers_ping
 from releases import LAST_OF_0_2, node_of
+
+HELLO = pathlib.Path(__file__).parent / "../unit/wire/golden/hello_peer.hex"
+
+
+def hello_of(member):
+    """Returns the frame with which this member opens a connection to a peer."""
+    def on_wire(digits):
+        return struct.pack("<QQ", int(digits[:16], 16), int(digits[16:], 16))
+
+    status = member.get("/v1/status")
+    node, = (each["id"] for each in status["nodes"]
+             if each["addresses"]["gossip"] == member.address("gossip"))
+    frame = bytes.fromhex(HELLO.read_text())
+    return frame[:72] + on_wire(status["cluster"]["id"]) + on_wire(node) + frame[104:]
 
 
 class Growth(unittest.TestCase):
@@ -49,6 +67,27 @@ class Growth(unittest.TestCase):
             later.verify(self)
             load.verify(self)
             self.assertEqual(writer.missing_at(cluster.peers[4]), [])
+
+    def test_the_connection_of_a_peer_waits_for_a_newcomer(self):
+        with PilotedCluster() as cluster:
+            cluster.start()
+            cluster.wait_well()
+            hello, newcomer = hello_of(cluster.peers[0]), cluster.arrive()
+            wait_for_verdict(newcomer, "cluster that it has found")
+
+            def is_greeted():
+                began = time.monotonic()
+                with socket.create_connection(("127.0.0.1", newcomer.ports["peer"]),
+                                              PATIENCE) as raw:
+                    raw.sendall(hello)
+                    if struct.unpack_from("<H", raw.recv(4096), 4) == (1,):
+                        return True
+                self.assertGreater(time.monotonic() - began, 1.9, "refused without a wait")
+                return False
+
+            self.assertFalse(is_greeted())
+            cluster.admin("autopilot", "set", "--patience", "1s", "--join", "on")
+            wait_until(is_greeted, "a hello of the newcomer")
 
     def test_a_waiting_node_says_what_it_waits_for(self):
         with PilotedCluster() as cluster:
