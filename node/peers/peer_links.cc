@@ -48,8 +48,8 @@ constexpr Duration unreached_after = std::chrono::seconds(2);
 /// A node counts as lost after this long. A quick restart or a false suspicion is over sooner.
 constexpr Duration lost_after = std::chrono::milliseconds(1500);
 
-/// Returns true if the node should answer on its peer port. A starting node refuses connections,
-/// and announces all its copies as unsure.
+/// Returns true if the node should answer on its peer port. A restarting member refuses
+/// connections, and announces all its copies as unsure.
 bool should_answer(const PeerView* peer) {
   return peer != nullptr && peer->liveness == wire::Liveness::alive &&
          peer->meta.unsure != all_partitions;

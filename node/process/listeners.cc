@@ -13,12 +13,14 @@
 namespace coterie {
 namespace {
 
-/// While the node starts, this many connections wait for it, each for this long. Some client
-/// libraries of other protocols give up for good if a new connection begins with an error. Peers
-/// wait only for a newcomer, because they can hear of its join sooner than it does.
+/// While the node starts, this many clients of other protocols wait for it, each for this long.
+/// Some client libraries give up for good if a new connection begins with an error.
 constexpr std::size_t early_sockets_most = 256;
 constexpr auto early_patience = std::chrono::seconds(2);
 constexpr auto early_look = std::chrono::milliseconds(10);
+/// Members can hear of a join sooner than the newcomer, so their connections wait as long. Each
+/// shard of a member may dial each shard of the newcomer.
+constexpr std::size_t early_peers_most = 4096;
 
 /// Returns the IP address to listen on. A host name is resolved only once, at startup.
 Result<Address> to_listen_on(const std::string& setting, const Address& address) {
@@ -34,7 +36,8 @@ Listeners::Listeners(const Parts& parts)
     : parts_(parts),
       gossip_transport_(parts.loop, parts.lifecycle.control(),
                         {.tls = tls_at("gossip", parts.tls), .cut = parts.cut}),
-      early_alarm_(parts.loop.clock(), parts.loop.timers(), [this] { look_at_early_sockets(); }) {}
+      early_alarm_(parts.loop.clock(), parts.loop.timers(), [this] { look_at_early_sockets(); }),
+      peers_alarm_(parts.loop.clock(), parts.loop.timers(), [this] { look_at_early_peers(); }) {}
 
 Result<void> Listeners::open(const Config::Doors& at) {
   const auto gossip_at = to_listen_on("listen.gossip", at.gossip);
@@ -54,13 +57,7 @@ Result<void> Listeners::open(const Config::Doors& at) {
   if (!gossip) return std::unexpected(gossip.error());
   gossip_ = *std::move(gossip);
   auto peer = UvListener::listen(
-      parts_.loop, *peer_at,
-      [this](GreetedSocket socket) {
-        if (socket.theirs.view().role == wire::Role::peer) {
-          return on_early_socket(std::nullopt, std::move(socket));
-        }
-        on_data_hello(std::move(socket), wire::Role::peer);
-      },
+      parts_.loop, *peer_at, [this](GreetedSocket socket) { on_peer_hello(std::move(socket)); },
       for_nodes);
   if (!peer) return std::unexpected(peer.error());
   peer_ = *std::move(peer);
@@ -84,7 +81,7 @@ Result<void> Listeners::open_ports(int descriptors) {
     const std::string section = port.setting.substr(0, port.setting.find('.'));
     auto listener = UvListener::listen(parts_.loop, *at,
                                        [this, index = ports_.size()](GreetedSocket socket) {
-                                         on_early_socket(index, std::move(socket));
+                                         on_port_socket(index, std::move(socket));
                                        },
                                        {.descriptors = descriptors,
                                         .foreign_refusal = port.refusal,
@@ -99,39 +96,55 @@ Result<void> Listeners::open_ports(int descriptors) {
   return {};
 }
 
-void Listeners::on_early_socket(std::optional<std::size_t> port, GreetedSocket socket) {
+void Listeners::on_port_socket(std::size_t port, GreetedSocket socket) {
+  if (parts_.lifecycle.serves_ports()) return parts_.shards.adopt(port, std::move(socket));
   early_sockets_.push_back({port, std::move(socket), parts_.loop.clock().now() + early_patience});
   look_at_early_sockets();
 }
 
 void Listeners::look_at_early_sockets() {
   const Instant now = parts_.loop.clock().now();
-  for (auto left = std::exchange(early_sockets_, {}); !left.empty(); left.pop_front()) {
-    EarlySocket& first = left.front();
-    const bool is_early =
-        first.port ? !parts_.lifecycle.serves_ports() : parts_.lifecycle.is_newcomer();
-    if (is_early && now < first.until && left.size() <= early_sockets_most) {
-      early_sockets_.push_back(std::move(first));
-    } else if (first.port) {
-      on_port_socket(*first.port, std::move(first.socket));
-    } else {
-      on_data_hello(std::move(first.socket), wire::Role::peer);
+  for (; !early_sockets_.empty(); early_sockets_.pop_front()) {
+    EarlySocket& first = early_sockets_.front();
+    if (parts_.lifecycle.serves_ports()) {
+      parts_.shards.adopt(first.port, std::move(first.socket));
+      continue;
     }
+    if (now < first.until && early_sockets_.size() <= early_sockets_most) {
+      return early_alarm_.set(now + early_look);
+    }
+    const Error why{.code = ErrorCode::unavailable,
+                    .message = "the node is still starting; try again later"};
+    close_with(std::move(first.socket), parts_.shards.ports()[first.port].refusal(why));
   }
-  if (!early_sockets_.empty()) early_alarm_.set(now + early_look);
 }
 
-void Listeners::on_port_socket(std::size_t port, GreetedSocket socket) {
-  if (parts_.lifecycle.serves_ports()) return parts_.shards.adopt(port, std::move(socket));
-  const Error why{.code = ErrorCode::unavailable,
-                  .message = "the node is still starting; try again later"};
-  close_with(std::move(socket), parts_.shards.ports()[port].refusal(why));
+void Listeners::on_peer_hello(GreetedSocket socket) {
+  // If too many wait, refuse the newest, because the first connections carry the writes.
+  if (socket.theirs.view().role != wire::Role::peer || early_peers_.size() >= early_peers_most) {
+    return on_data_hello(std::move(socket), wire::Role::peer);
+  }
+  early_peers_.push_back(
+      {.socket = std::move(socket), .until = parts_.loop.clock().now() + early_patience});
+  look_at_early_peers();
+}
+
+void Listeners::look_at_early_peers() {
+  const Instant now = parts_.loop.clock().now();
+  for (; !early_peers_.empty(); early_peers_.pop_front()) {
+    EarlySocket& first = early_peers_.front();
+    if (parts_.lifecycle.is_newcomer() && now < first.until) {
+      return peers_alarm_.set(now + early_look);
+    }
+    on_data_hello(std::move(first.socket), wire::Role::peer);
+  }
 }
 
 void Listeners::close_to_shards() {
   client_.reset();
   for (const auto& port : ports_) port->stop_listening();
   early_sockets_.clear();
+  early_peers_.clear();
   peer_.reset();
 }
 

@@ -2,7 +2,6 @@
 
 #include <deque>
 #include <memory>
-#include <optional>
 #include <vector>
 
 #include "base/env/uv/uv_datagrams.h"
@@ -54,9 +53,10 @@ class Listeners {
 
  private:
   [[nodiscard]] Result<void> open_ports(int descriptors);
-  void on_early_socket(std::optional<std::size_t> port, GreetedSocket socket);
-  void look_at_early_sockets();
   void on_port_socket(std::size_t port, GreetedSocket socket);
+  void look_at_early_sockets();
+  void on_peer_hello(GreetedSocket socket);
+  void look_at_early_peers();
   void on_gossip_hello(GreetedSocket socket);
   void on_data_hello(GreetedSocket socket, wire::Role role);
   void tell_of_descriptors();
@@ -70,12 +70,14 @@ class Listeners {
   std::vector<std::unique_ptr<UvListener>> ports_;
   /// A connection that waits until the node serves.
   struct EarlySocket {
-    std::optional<std::size_t> port;  // the index in `ports_`; empty for the peer door
+    std::size_t port = 0;  // the index in `ports_`; unused for a peer
     GreetedSocket socket;
     Instant until;
   };
   std::deque<EarlySocket> early_sockets_;
   Alarm early_alarm_;
+  std::deque<EarlySocket> early_peers_;
+  Alarm peers_alarm_;
   DescriptorWatch descriptor_watch_;
   DescriptorUse descriptors_in_use_;
 };

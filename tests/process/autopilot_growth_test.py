@@ -1,6 +1,7 @@
 """New nodes find their cluster, and the autopilot joins them."""
 
 import pathlib
+import select
 import socket
 import struct
 import time
@@ -75,17 +76,29 @@ class Growth(unittest.TestCase):
             hello, newcomer = hello_of(cluster.peers[0]), cluster.arrive()
             wait_for_verdict(newcomer, "cluster that it has found")
 
-            def is_greeted():
-                began = time.monotonic()
-                with socket.create_connection(("127.0.0.1", newcomer.ports["peer"]),
-                                              PATIENCE) as raw:
-                    raw.sendall(hello)
-                    if struct.unpack_from("<H", raw.recv(4096), 4) == (1,):
-                        return True
+            def dial():
+                door = ("127.0.0.1", newcomer.ports["peer"])
+                raw = self.enterContext(socket.create_connection(door, PATIENCE))
+                raw.sendall(hello)
+                return raw
+
+            def is_greeted(others=0):
+                began, raw, has_outwaited = time.monotonic(), dial(), False
+                for _ in range(others):
+                    dial()
+                while True:
+                    is_ready = newcomer.is_ready()
+                    if select.select([raw], [], [], 0.002)[0]:
+                        break
+                    has_outwaited = is_ready
+                    self.assertLess(time.monotonic() - began, PATIENCE)
+                if struct.unpack_from("<H", raw.recv(4096), 4) == (1,):
+                    return True
                 self.assertGreater(time.monotonic() - began, 1.9, "refused without a wait")
+                self.assertFalse(has_outwaited, "refused by a node that serves")
                 return False
 
-            self.assertFalse(is_greeted())
+            self.assertFalse(is_greeted(others=400))
             cluster.admin("autopilot", "set", "--patience", "1s", "--join", "on")
             wait_until(is_greeted, "a hello of the newcomer")
 
