@@ -37,7 +37,7 @@ Listeners::Listeners(const Parts& parts)
       gossip_transport_(parts.loop, parts.lifecycle.control(),
                         {.tls = tls_at("gossip", parts.tls), .cut = parts.cut}),
       early_alarm_(parts.loop.clock(), parts.loop.timers(), [this] { look_at_early_sockets(); }),
-      peers_alarm_(parts.loop.clock(), parts.loop.timers(), [this] { look_at_early_peers(); }) {}
+      peers_alarm_(parts.loop.clock(), parts.loop.timers(), [this] { check_early_peers(); }) {}
 
 Result<void> Listeners::open(const Config::Doors& at) {
   const auto gossip_at = to_listen_on("listen.gossip", at.gossip);
@@ -126,10 +126,10 @@ void Listeners::on_peer_hello(GreetedSocket socket) {
   }
   early_peers_.push_back(
       {.socket = std::move(socket), .until = parts_.loop.clock().now() + early_patience});
-  look_at_early_peers();
+  check_early_peers();
 }
 
-void Listeners::look_at_early_peers() {
+void Listeners::check_early_peers() {
   const Instant now = parts_.loop.clock().now();
   for (; !early_peers_.empty(); early_peers_.pop_front()) {
     EarlySocket& first = early_peers_.front();

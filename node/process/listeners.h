@@ -56,7 +56,7 @@ class Listeners {
   void on_port_socket(std::size_t port, GreetedSocket socket);
   void look_at_early_sockets();
   void on_peer_hello(GreetedSocket socket);
-  void look_at_early_peers();
+  void check_early_peers();
   void on_gossip_hello(GreetedSocket socket);
   void on_data_hello(GreetedSocket socket, wire::Role role);
   void tell_of_descriptors();

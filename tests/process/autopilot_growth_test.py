@@ -93,14 +93,15 @@ class Growth(unittest.TestCase):
                     has_outwaited = is_ready
                     self.assertLess(time.monotonic() - began, PATIENCE)
                 if struct.unpack_from("<H", raw.recv(4096), 4) == (1,):
-                    return True
+                    return time.monotonic() - began < 1.9
                 self.assertGreater(time.monotonic() - began, 1.9, "refused without a wait")
                 self.assertFalse(has_outwaited, "refused by a node that serves")
                 return False
 
             self.assertFalse(is_greeted(others=400))
             cluster.admin("autopilot", "set", "--patience", "1s", "--join", "on")
-            wait_until(is_greeted, "a hello of the newcomer")
+            # No pause lies between the attempts, so one waits when the node begins to serve.
+            self.assertTrue(any(is_greeted() for _ in range(int(PATIENCE / 2))))
 
     def test_a_waiting_node_says_what_it_waits_for(self):
         with PilotedCluster() as cluster:
