@@ -51,7 +51,7 @@ struct Floor {
 
 /// A session sends this with each request.
 struct Demand {
-  /// The tag_of() the cluster that has answered first, or 0.
+  /// Identifies the session's cluster, see tag_of(). It is 0 until a cluster has answered.
   std::uint32_t cluster = 0;
   /// The number of the newest epoch that the session has met. A node with an older one may have
   /// been removed, so its own copy is not enough.
@@ -80,10 +80,10 @@ struct Receipt {
 [[nodiscard]] Bytes encode(const Receipt& receipt);
 /// Errors: invalid_argument.
 [[nodiscard]] Result<Demand> decode_demand(BytesView bytes);
-/// Returns a short name of the cluster, which is never 0.
+/// Returns 32 bits that identify the cluster in tokens. The result is never 0.
 [[nodiscard]] std::uint32_t tag_of(ClusterId cluster);
-/// Refuses the demand of another cluster's session. An answer would replace floors that still hold
-/// in that cluster.
+/// Returns an error if the session that sent `demand` belongs to another cluster. If this cluster
+/// answered, the session would forget floors that it still needs in its own cluster.
 [[nodiscard]] Result<void> check_cluster(BytesView demand, ClusterId cluster);
 /// Errors: corrupt; unsupported_version if `bytes` is empty, because an older node has answered.
 [[nodiscard]] Result<Receipt> decode_receipt(BytesView bytes);

@@ -99,7 +99,7 @@ class Lifecycle final : public Mesh {
   /// writes.
   [[nodiscard]] bool is_serving() const { return has_begun() && control_.is_clock_settled(); }
   [[nodiscard]] std::string obstacle() const { return parts_.obstacle ? parts_.obstacle() : ""; }
-  /// Returns true if this node has started without a cluster, and does not serve yet.
+  /// Returns true if this node was in no cluster when it started, and serves no requests yet.
   [[nodiscard]] bool is_newcomer() const { return is_new_ && !is_serving() && !is_retired_; }
   /// Returns true if the Redis and S3 ports take connections.
   [[nodiscard]] bool serves_ports() const { return is_serving() && obstacle().empty(); }

@@ -18,8 +18,8 @@ namespace {
 constexpr std::size_t early_sockets_most = 256;
 constexpr auto early_patience = std::chrono::seconds(2);
 constexpr auto early_look = std::chrono::milliseconds(10);
-/// Members can hear of a join sooner than the newcomer, so their connections wait as long. Each
-/// shard of a member may dial each shard of the newcomer.
+/// Members may dial a new node before it knows that it was joined. Up to this many such connections
+/// wait for `early_patience`. There can be one for each pair of shards of two nodes.
 constexpr std::size_t early_peers_most = 4096;
 
 /// Returns the IP address to listen on. A host name is resolved only once, at startup.
@@ -120,7 +120,7 @@ void Listeners::look_at_early_sockets() {
 }
 
 void Listeners::on_peer_hello(GreetedSocket socket) {
-  // If too many wait, refuse the newest, because the first connections carry the writes.
+  // If the queue is full, refuse this connection. Writes are waiting on the older ones.
   if (socket.theirs.view().role != wire::Role::peer || early_peers_.size() >= early_peers_most) {
     return on_data_hello(std::move(socket), wire::Role::peer);
   }

@@ -68,7 +68,7 @@ class Listeners {
   std::unique_ptr<UvListener> peer_;
   std::unique_ptr<UvListener> client_;
   std::vector<std::unique_ptr<UvListener>> ports_;
-  /// A connection that waits until the node serves.
+  /// A connection that has arrived before the node is ready to serve it.
   struct EarlySocket {
     std::size_t port = 0;  // the index in `ports_`; unused for a peer
     GreetedSocket socket;

@@ -19,13 +19,13 @@ template <class Request>
   return false;
 }
 
-/// Sessions read only from owners, because no horizon accounts for the hints of fallbacks.
+/// A session never reads from fallbacks, because horizons do not cover the writes in their hints.
 template <class Read>
 [[nodiscard]] wire::Sloppy sloppy_of(const Read& read) {
   return read.session.empty() ? read.sloppy : wire::Sloppy::no;
 }
 
-/// Refuses the request of another cluster's session.
+/// Returns an error if the request's session belongs to another cluster.
 template <class Request>
 [[nodiscard]] Result<void> check_session(const Request& request, const Epoch& epoch) {
   if constexpr (requires { request.session; }) {

@@ -100,7 +100,7 @@ class Growth(unittest.TestCase):
 
             self.assertFalse(is_greeted(others=400))
             cluster.admin("autopilot", "set", "--patience", "1s", "--join", "on")
-            # No pause lies between the attempts, so one waits when the node begins to serve.
+            # Dial without pauses, so that a connection is waiting when the node becomes ready.
             self.assertTrue(any(is_greeted() for _ in range(int(PATIENCE / 2))))
 
     def test_a_waiting_node_says_what_it_waits_for(self):

@@ -98,7 +98,7 @@ class SessionView {
   [[nodiscard]] bool covers(const Versions::Version& version, std::size_t index) const {
     std::vector<bool> is_covered(known_.size());
     for (const std::size_t earlier : version.replaces) is_covered[earlier] = true;
-    // A version replaces only earlier ones, so one pass backwards finds all.
+    // Versions replace only earlier versions, so one backward pass finds all that are replaced.
     for (std::size_t i = is_covered.size(); i-- > index;) {
       if (!is_covered[i]) continue;
       for (const std::size_t earlier : versions_.all()[i].replaces) is_covered[earlier] = true;
