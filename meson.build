@@ -127,9 +127,7 @@ subdir('node')
 node_parts = [node, admin, eviction, redis, rest, s3]
 node_main_lib = static_library('coterie_node_main', 'node/main.cc', node_accounts, 'node/first_start/first_start.cc',
   implicit_include_directories: false, override_options: background, dependencies: [node_parts, cli11, jemalloc])
-subdir('client/backup')
-subdir('client/tool')
-subdir('client/admin_tool')
+subdir('tools')
 subdir('bench')
 
 # The linker keeps the first copy of each template. A copy from a library that is not optimized would slow down
@@ -141,9 +139,9 @@ node_link_order = [base_lib, wire_lib, env_lib, ring_lib, storage_lib, replica_l
 # The programs lie in the build directory itself, where people look for them.
 coterie_node = executable('coterie-node', link_whole: node_link_order, dependencies: [node_parts, jemalloc, commit],
   install: true)
-coterie_tool = executable('coterie', 'client/tool/main.cc',
+coterie_tool = executable('coterie', 'tools/coterie/main.cc',
   implicit_include_directories: false, dependencies: [tool, commit], install: true)
-cluster_admin = executable('cluster-admin', 'client/admin_tool/main.cc',
+cluster_admin = executable('cluster-admin', 'tools/cluster_admin/main.cc',
   implicit_include_directories: false, override_options: sparing,
   dependencies: [admin_tool, command_line, cli11, commit], install: true)
 coterie_bench = executable('coterie-bench', 'bench/cli/main.cc',

@@ -16,10 +16,10 @@
 #include "bench/cli/compare_arguments.h"
 #include "bench/cli/exit_codes.h"
 #include "bench/cli/verify_arguments.h"
-#include "client/cli/command_line.h"
-#include "client/cli/profile.h"
-#include "client/cli/quorum_option.h"
-#include "client/cli/seed_list.h"
+#include "tools/cli/command_line.h"
+#include "tools/cli/profile.h"
+#include "tools/cli/quorum_option.h"
+#include "tools/cli/seed_list.h"
 
 namespace coterie::bench {
 namespace {

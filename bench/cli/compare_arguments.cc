@@ -5,7 +5,7 @@
 #include <CLI/CLI.hpp>
 
 #include "base/limits.h"
-#include "client/cli/command_line.h"
+#include "tools/cli/command_line.h"
 
 namespace coterie::bench {
 namespace {

@@ -10,10 +10,10 @@
 #include "base/text/text.h"
 #include "bench/cli/exit_codes.h"
 #include "bench/compare/server_process.h"
-#include "client/cli/command_line.h"
-#include "client/cli/profile.h"
-#include "client/cli/quorum_option.h"
 #include "ring/sites.h"
+#include "tools/cli/command_line.h"
+#include "tools/cli/profile.h"
+#include "tools/cli/quorum_option.h"
 
 namespace coterie::bench {
 namespace {

@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "bench/numbers.h"
-#include "client/cli/quorum_option.h"
+#include "tools/cli/quorum_option.h"
 
 namespace coterie::bench {
 namespace {

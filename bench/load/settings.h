@@ -10,8 +10,8 @@
 #include "base/address.h"
 #include "bench/workload/arrivals.h"
 #include "bench/workload/workload.h"
-#include "client/cli/access.h"
 #include "client/options.h"
+#include "tools/cli/access.h"
 
 namespace coterie::bench {
 

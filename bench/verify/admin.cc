@@ -6,8 +6,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "client/admin_tool/fetch.h"
-#include "client/admin_tool/views/views.h"
+#include "tools/cluster_admin/fetch.h"
+#include "tools/cluster_admin/views/views.h"
 
 namespace coterie::bench::verify {
 namespace {

@@ -12,8 +12,8 @@
 #include <fstream>
 #include <system_error>
 
-#include "client/admin_tool/local/local_cut.h"
-#include "client/admin_tool/local/local_readiness.h"
+#include "tools/cluster_admin/local/local_cut.h"
+#include "tools/cluster_admin/local/local_readiness.h"
 
 namespace coterie::bench::verify {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "base/env/posix/file_descriptor.h"
 #include "bench/verify/settings.h"
-#include "client/admin_tool/local/local_cluster.h"
+#include "tools/cluster_admin/local/local_cluster.h"
 
 namespace coterie::bench::verify {
 

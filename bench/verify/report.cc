@@ -8,7 +8,7 @@
 
 #include "bench/plots/plot.h"
 #include "bench/verify/history_file.h"
-#include "client/admin_tool/views/table.h"
+#include "tools/cluster_admin/views/table.h"
 
 namespace coterie::bench::verify {
 namespace {

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "bench/verify/judge/history.h"
-#include "client/cli/access.h"
 #include "client/options.h"
+#include "tools/cli/access.h"
 
 namespace coterie::bench::verify {
 

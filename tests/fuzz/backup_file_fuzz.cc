@@ -2,8 +2,8 @@
 #include <cstdint>
 
 #include "base/hash.h"
-#include "client/backup/directory.h"
 #include "tests/unit/backup/memory_files.h"
+#include "tools/backup/directory.h"
 
 using namespace coterie;
 

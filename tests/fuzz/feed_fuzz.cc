@@ -9,8 +9,8 @@
 #include "base/codec.h"
 #include "base/hash.h"
 #include "base/wire/feed_cursor.h"
-#include "client/tool/collect/log_cursor.h"
 #include "node/feed/note_format.h"
+#include "tools/coterie/collect/log_cursor.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace coterie;

@@ -13,7 +13,7 @@ values_counted = not get_option('fuzz') ? [] : declare_dependency(link_args: fir
   sources: files('../../node/redis/formats/hyperloglog.cc', '../../node/redis/lua/message_pack.cc',
     '../../node/redis/lua/structs.cc'))
 notes_counted = declare_dependency(
-  sources: files('../../node/feed/note_format.cc', '../../client/tool/collect/log_cursor.cc'))
+  sources: files('../../node/feed/note_format.cc', '../../tools/coterie/collect/log_cursor.cc'))
 fuzz_targets = [
   ['acceptor', [ring]],
   ['backup', [wire]],

@@ -16,8 +16,8 @@
 
 #include <CLI/CLI.hpp>
 
-#include "client/cli/access.h"
 #include "client/client.h"
+#include "tools/cli/access.h"
 
 namespace {
 

@@ -14,11 +14,11 @@ TESTS = {
     "process bench": ("bench/", "client/core/", "node/config/", "tests/process/bench_test.py"),
     "process packages": (*BUILD_FILES, "packaging/", "configs/", "docs/guides/install.md",
                          "node/config/", "node/main.cc", "node/process/", "tests/debian_tree",
-                         "client/admin_tool/", "client/cli/", "node/accounts/",
+                         "tools/cluster_admin/", "tools/cli/", "node/accounts/",
                          "tests/process/cluster.py",
                          "tests/process/debian_machine.py", "tests/process/packages_test.py"),
     "process sdk": (*BUILD_FILES, "packaging/", "base/", "ring/", "redis_formats/", "client/",
-                    "node/", "docs/guides/sdk.md", "tests/process/sdk_test.py"),
+                    "tools/", "node/", "docs/guides/sdk.md", "tests/process/sdk_test.py"),
 }
 # These tests need many tools and minutes.
 ONLY_LONG = ("process image", "process chart")

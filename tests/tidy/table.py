@@ -19,8 +19,8 @@ REST = (*NODE, "node/accounts", "node/config", "node/http", "node/peers", "node/
         "node/service", "node/index")
 TRANSFER = (*SEAMS, "ring/*", *STORE, "node/replica", "node/transfer")
 SDK = (*MACHINE, "ring/*", "redis_formats/*", "client", "client/core")
-ADMIN_TOOL = (*SDK, "client/cli", "client/admin_tool", "client/admin_tool/views")
-BENCH = (*SDK, "client/cli", "bench")
+ADMIN_TOOL = (*SDK, "tools/cli", "tools/cluster_admin", "tools/cluster_admin/views")
+BENCH = (*SDK, "tools/cli", "bench")
 
 # Each folder, and the folders whose headers it may include besides its own.
 ARROWS = {
@@ -165,25 +165,27 @@ ARROWS = {
     "client/feed": SDK,
     "client/core": SDK,
     "client/examples": (),  # they include the installed headers, as users do
-    "client/backup": (*SDK, "base/packing", "node/s3/index"),
-    "client/cli": SDK,
-    "client/tool": (*SDK, "client/cli", "client/tool/files"),
-    "client/tool/bulk": (*SDK, "client/tool", "client/tool/files", "client/tool/moving"),
-    "client/tool/changes": (*SDK, "client/cli", "client/tool", "client/tool/files",
-                            "client/tool/kafka"),
-    "client/tool/collect": (*SDK, "client/tool", "client/tool/bulk", "client/tool/changes",
-                            "client/tool/files", "client/tool/kafka"),
-    "client/tool/kafka": (*SDK, "client/tool", "client/tool/changes", "client/tool/files"),
-    "client/tool/moving": (*SDK, "client/backup", "client/tool", "client/tool/changes",
-                           "client/tool/files"),
-    "client/tool/files": (*SDK, "client/cli"),
-    "client/admin_tool": ADMIN_TOOL,
-    "client/admin_tool/certificates": MACHINE,
-    "client/admin_tool/commands": (*ADMIN_TOOL, "client/admin_tool/certificates", "client/backup",
-                                   "base/packing"),
-    "client/admin_tool/doctor": (*ADMIN_TOOL, "client/admin_tool/commands"),
-    "client/admin_tool/local": ADMIN_TOOL,
-    "client/admin_tool/views": (*BASE, "ring", "client/admin_tool"),
+
+    "tools": (),
+    "tools/backup": (*SDK, "base/packing", "node/s3/index"),
+    "tools/cli": SDK,
+    "tools/coterie": (*SDK, "tools/cli", "tools/coterie/files"),
+    "tools/coterie/bulk": (*SDK, "tools/coterie", "tools/coterie/files", "tools/coterie/moving"),
+    "tools/coterie/changes": (*SDK, "tools/cli", "tools/coterie", "tools/coterie/files",
+                              "tools/coterie/kafka"),
+    "tools/coterie/collect": (*SDK, "tools/coterie", "tools/coterie/bulk", "tools/coterie/changes",
+                              "tools/coterie/files", "tools/coterie/kafka"),
+    "tools/coterie/kafka": (*SDK, "tools/coterie", "tools/coterie/changes", "tools/coterie/files"),
+    "tools/coterie/moving": (*SDK, "tools/backup", "tools/coterie", "tools/coterie/changes",
+                             "tools/coterie/files"),
+    "tools/coterie/files": (*SDK, "tools/cli"),
+    "tools/cluster_admin": ADMIN_TOOL,
+    "tools/cluster_admin/certificates": MACHINE,
+    "tools/cluster_admin/commands": (*ADMIN_TOOL, "tools/cluster_admin/certificates",
+                                     "tools/backup", "base/packing"),
+    "tools/cluster_admin/doctor": (*ADMIN_TOOL, "tools/cluster_admin/commands"),
+    "tools/cluster_admin/local": ADMIN_TOOL,
+    "tools/cluster_admin/views": (*BASE, "ring", "tools/cluster_admin"),
 
     "bench": BASE,
     "bench/cli": (*BENCH, "bench/*"),
@@ -199,8 +201,8 @@ ARROWS = {
                     "node/transfer/anti_entropy", "bench/machine"),
     "bench/plots": BASE,
     "bench/protocols": (*SDK, "bench/workload"),
-    "bench/verify": (*BENCH, "bench/plots", "bench/verify/judge", "client/admin_tool",
-                     "client/admin_tool/local", "client/admin_tool/views"),
+    "bench/verify": (*BENCH, "bench/plots", "bench/verify/judge", "tools/cluster_admin",
+                     "tools/cluster_admin/local", "tools/cluster_admin/views"),
     # The checks must share no code with what they check.
     "bench/verify/judge": ("base",),
     "bench/workload": SDK,
@@ -218,7 +220,7 @@ ONLY_HEADERS = {
     **{(folder, "node/http"): ("message.h", "text.h")
        for folder in ("node/rest/formats", "node/s3/formats")},
     # A backup has the stored records of the S3 buckets, and a restore reads their protections.
-    ("client/backup", "node/s3/index"): ("fields.h", "records.h"),
+    ("tools/backup", "node/s3/index"): ("fields.h", "records.h"),
     ("node/rest", "node/coordinator/common"): ("memory_gauge.h",),
     ("node/common", "storage/values"): ("cipher.h",),
     # node/transfer does not link node/common. This header needs no library.
@@ -258,9 +260,9 @@ OLD_NAMES = "tests/tidy/old_names.txt"
 
 # File -> why it may branch on an error's message. For old nodes, see base/wire/error_texts.h.
 MESSAGE_READERS = {
-    "client/tool/changes/query.cc": "SQLite has no code for malformed JSON",
-    "client/tool/moving/run_moving.cc": "the message quotes the error code of a Redis server",
-    "client/tool/moving/value_parts.cc": "the message is the answer of a Redis server",
+    "tools/coterie/changes/query.cc": "SQLite has no code for malformed JSON",
+    "tools/coterie/moving/run_moving.cc": "the message quotes the error code of a Redis server",
+    "tools/coterie/moving/value_parts.cc": "the message is the answer of a Redis server",
     "node/process/node_tls.cc": "it only avoids logging the same message twice",
 }
 

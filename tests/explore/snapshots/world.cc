@@ -4,12 +4,12 @@
 #include <functional>
 #include <optional>
 
-#include "client/backup/snapshot_registers.h"
 #include "node/shard/snapshots/quorum.h"
 #include "node/shard/snapshots/register_read.h"
 #include "redis_formats/record_roles.h"
 #include "storage/records/key.h"
 #include "tests/unit/ring/epoch_samples.h"
+#include "tools/backup/snapshot_registers.h"
 
 namespace coterie::explore::snapshots {
 namespace {

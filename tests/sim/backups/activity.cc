@@ -2,10 +2,10 @@
 
 #include <optional>
 
-#include "client/backup/snapshot_copy.h"
 #include "ring/bucket_entries.h"
 #include "tests/sim/backups/bank.h"
 #include "tests/sim/backups/tool.h"
+#include "tools/backup/snapshot_copy.h"
 
 namespace coterie::sim {
 namespace {

@@ -6,9 +6,9 @@
 #include <thread>
 #include <utility>
 
-#include "client/backup/shards.h"
 #include "tests/sim/mix/scene.h"
 #include "tests/sim/nodes/sdk_host.h"
+#include "tools/backup/shards.h"
 
 namespace coterie::sim {
 

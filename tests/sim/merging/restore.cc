@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "client/backup/snapshot_copy.h"
 #include "ring/bucket_entries.h"
 #include "tests/sim/backups/tool.h"
+#include "tools/backup/snapshot_copy.h"
 
 namespace coterie::sim {
 namespace {

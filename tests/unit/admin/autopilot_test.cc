@@ -1,13 +1,13 @@
 #include <doctest/doctest.h>
 
-#include "client/admin_tool/commands/autopilot_command.h"
-#include "client/admin_tool/doctor/examination.h"
-#include "client/admin_tool/views/autopilot_views.h"
-#include "client/admin_tool/views/status_merge.h"
 #include "node/admin/api/autopilot_admin.h"
 #include "node/admin/api/documents.h"
 #include "node/admin/metrics/metrics.h"
 #include "tests/unit/admin/served_routes.h"
+#include "tools/cluster_admin/commands/autopilot_command.h"
+#include "tools/cluster_admin/doctor/examination.h"
+#include "tools/cluster_admin/views/autopilot_views.h"
+#include "tools/cluster_admin/views/status_merge.h"
 
 namespace coterie::autopilot_admin_test {
 

@@ -6,11 +6,11 @@
 #include <nlohmann/json.hpp>
 
 #include "base/limits.h"
-#include "client/admin_tool/doctor/bundle.h"
-#include "client/admin_tool/doctor/report.h"
 #include "node/admin/api/activity_admin.h"
 #include "node/admin/api/documents.h"
 #include "tests/unit/admin/samples.h"
+#include "tools/cluster_admin/doctor/bundle.h"
+#include "tools/cluster_admin/doctor/report.h"
 
 namespace coterie::doctor_test {
 

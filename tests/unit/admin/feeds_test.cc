@@ -4,11 +4,11 @@
 
 #include "base/limits.h"
 #include "base/wire/feed_cursor.h"
-#include "client/admin_tool/views/feed_views.h"
-#include "client/admin_tool/views/status_merge.h"
 #include "node/admin/api/documents.h"
 #include "node/admin/api/reading_limits.h"
 #include "tests/unit/admin/samples.h"
+#include "tools/cluster_admin/views/feed_views.h"
+#include "tools/cluster_admin/views/status_merge.h"
 
 namespace coterie::feeds_test {
 

@@ -2,9 +2,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include "client/admin_tool/views/transfer_views.h"
 #include "node/admin/api/handoff_admin.h"
 #include "tests/unit/admin/samples.h"
+#include "tools/cluster_admin/views/transfer_views.h"
 
 using namespace coterie;
 using namespace coterie::admin;

@@ -14,11 +14,11 @@
 
 #include "base/limits.h"
 #include "base/text/text.h"
-#include "client/admin_tool/fetch.h"
 #include "node/admin/http/http_server.h"
 #include "node/admin/routes.h"
 #include "tests/unit/admin/samples.h"
 #include "tests/unit/admin/served_routes.h"
+#include "tools/cluster_admin/fetch.h"
 
 namespace coterie::http_test {
 

@@ -2,7 +2,6 @@
 
 #include <nlohmann/json.hpp>
 
-#include "client/admin_tool/commands/index_command.h"
 #include "node/admin/api/activity_admin.h"
 #include "node/admin/api/bucket_orders.h"
 #include "node/admin/api/documents.h"
@@ -10,6 +9,7 @@
 #include "node/admin/indexes/index_reports.h"
 #include "node/admin/metrics/metrics.h"
 #include "tests/unit/admin/samples.h"
+#include "tools/cluster_admin/commands/index_command.h"
 
 namespace coterie::indexes_test {
 

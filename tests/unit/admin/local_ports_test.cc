@@ -3,7 +3,7 @@
 #include <set>
 #include <vector>
 
-#include "client/admin_tool/local/local_config.h"
+#include "tools/cluster_admin/local/local_config.h"
 
 namespace coterie::local_ports_test {
 

@@ -1,12 +1,12 @@
-#include "client/admin_tool/views/name_views.h"
+#include "tools/cluster_admin/views/name_views.h"
 
 #include <doctest/doctest.h>
 
 #include <nlohmann/json.hpp>
 
-#include "client/admin_tool/views/views.h"
 #include "node/admin/api/documents.h"
 #include "tests/unit/admin/samples.h"
+#include "tools/cluster_admin/views/views.h"
 
 namespace coterie::name_views_test {
 

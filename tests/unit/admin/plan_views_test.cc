@@ -1,4 +1,4 @@
-#include "client/admin_tool/views/plan_views.h"
+#include "tools/cluster_admin/views/plan_views.h"
 
 #include <doctest/doctest.h>
 
@@ -6,11 +6,11 @@
 
 #include <nlohmann/json.hpp>
 
-#include "client/admin_tool/commands/removal.h"
 #include "node/admin/api/change_documents.h"
 #include "node/admin/api/documents.h"
 #include "ring/transition/entries.h"
 #include "tests/unit/admin/samples.h"
+#include "tools/cluster_admin/commands/removal.h"
 
 using namespace coterie;
 using namespace coterie::admin_tool;

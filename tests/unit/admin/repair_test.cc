@@ -2,11 +2,11 @@
 
 #include <nlohmann/json.hpp>
 
-#include "client/admin_tool/views/repair_views.h"
-#include "client/admin_tool/views/transfer_views.h"
 #include "node/admin/api/repair_admin.h"
 #include "storage/records/key.h"
 #include "tests/unit/admin/samples.h"
+#include "tools/cluster_admin/views/repair_views.h"
+#include "tools/cluster_admin/views/transfer_views.h"
 
 namespace coterie::repair_test {
 

@@ -2,12 +2,12 @@
 
 #include <nlohmann/json.hpp>
 
-#include "client/admin_tool/commands/scrub_command.h"
-#include "client/admin_tool/views/transfer_views.h"
 #include "node/admin/api/documents.h"
 #include "node/admin/api/scrub_admin.h"
 #include "node/admin/metrics/metrics.h"
 #include "tests/unit/admin/samples.h"
+#include "tools/cluster_admin/commands/scrub_command.h"
+#include "tools/cluster_admin/views/transfer_views.h"
 
 namespace coterie::scrub_test {
 

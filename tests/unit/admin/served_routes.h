@@ -8,10 +8,10 @@
 #include <utility>
 #include <vector>
 
-#include "client/admin_tool/fetch.h"
 #include "node/admin/http/http_server.h"
 #include "node/admin/routes.h"
 #include "tests/unit/admin/samples.h"
+#include "tools/cluster_admin/fetch.h"
 
 namespace coterie::admin_samples {
 

@@ -6,13 +6,13 @@
 #include <nlohmann/json.hpp>
 
 #include "base/wire/feature_bits.h"
-#include "client/admin_tool/commands/removal.h"
-#include "client/admin_tool/doctor/examination.h"
-#include "client/admin_tool/views/views.h"
 #include "node/admin/api/changes_admin.h"
 #include "node/admin/api/documents.h"
 #include "node/admin/metrics/metrics.h"
 #include "tests/unit/admin/samples.h"
+#include "tools/cluster_admin/commands/removal.h"
+#include "tools/cluster_admin/doctor/examination.h"
+#include "tools/cluster_admin/views/views.h"
 
 namespace coterie::admin::sites_test {
 namespace {

@@ -2,10 +2,10 @@
 
 #include <nlohmann/json.hpp>
 
-#include "client/admin_tool/views/status_merge.h"
-#include "client/admin_tool/views/views.h"
 #include "node/admin/api/documents.h"
 #include "tests/unit/admin/samples.h"
+#include "tools/cluster_admin/views/status_merge.h"
+#include "tools/cluster_admin/views/views.h"
 
 namespace coterie::status_merge_test {
 

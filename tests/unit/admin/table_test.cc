@@ -1,6 +1,6 @@
 #include <doctest/doctest.h>
 
-#include "client/admin_tool/views/table.h"
+#include "tools/cluster_admin/views/table.h"
 
 namespace coterie::admin_tool {
 

@@ -4,14 +4,14 @@
 
 #include <nlohmann/json.hpp>
 
-#include "client/admin_tool/commands/bucket_command.h"
-#include "client/admin_tool/views/status_merge.h"
-#include "client/admin_tool/views/views.h"
 #include "node/admin/api/bucket_orders.h"
 #include "node/admin/api/documents.h"
 #include "node/admin/metrics/metrics.h"
 #include "node/config/cluster_settings.h"
 #include "tests/unit/admin/samples.h"
+#include "tools/cluster_admin/commands/bucket_command.h"
+#include "tools/cluster_admin/views/status_merge.h"
+#include "tools/cluster_admin/views/views.h"
 
 namespace coterie::tenants_test {
 

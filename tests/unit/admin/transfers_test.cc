@@ -6,11 +6,11 @@
 
 #include <nlohmann/json.hpp>
 
-#include "client/admin_tool/views/stream_views.h"
-#include "client/admin_tool/views/transfer_views.h"
 #include "node/admin/api/change_documents.h"
 #include "node/admin/metrics/metrics.h"
 #include "tests/unit/admin/samples.h"
+#include "tools/cluster_admin/views/stream_views.h"
+#include "tools/cluster_admin/views/transfer_views.h"
 
 namespace coterie::transfers_test {
 

@@ -6,15 +6,15 @@
 
 #include <nlohmann/json.hpp>
 
-#include "client/admin_tool/commands/bucket_command.h"
-#include "client/admin_tool/session.h"
-#include "client/admin_tool/views/status_merge.h"
-#include "client/admin_tool/views/views.h"
 #include "node/admin/api/documents.h"
 #include "node/admin/api/explain.h"
 #include "storage/records/record.h"
 #include "tests/unit/admin/samples.h"
 #include "tests/unit/node/changes.h"
+#include "tools/cluster_admin/commands/bucket_command.h"
+#include "tools/cluster_admin/session.h"
+#include "tools/cluster_admin/views/status_merge.h"
+#include "tools/cluster_admin/views/views.h"
 
 namespace coterie::views_test {
 

@@ -1,4 +1,4 @@
-#include "client/backup/directory.h"
+#include "tools/backup/directory.h"
 
 #include <doctest/doctest.h>
 

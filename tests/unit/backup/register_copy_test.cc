@@ -1,12 +1,12 @@
-#include "client/backup/register_copy.h"
+#include "tools/backup/register_copy.h"
 
 #include <doctest/doctest.h>
 
 #include "base/random.h"
-#include "client/backup/directory.h"
 #include "node/registers/backup.h"
 #include "tests/unit/backup/memory_files.h"
 #include "tests/unit/registers/stored.h"
+#include "tools/backup/directory.h"
 
 namespace coterie::backup::register_copy_test {
 namespace {

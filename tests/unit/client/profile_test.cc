@@ -1,4 +1,4 @@
-#include "client/cli/profile.h"
+#include "tools/cli/profile.h"
 
 #include <doctest/doctest.h>
 #include <unistd.h>

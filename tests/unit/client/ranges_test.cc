@@ -4,9 +4,9 @@
 
 #include <optional>
 
-#include "client/cli/error_json.h"
 #include "ring/birth.h"
 #include "tests/unit/client/fake_cluster.h"
+#include "tools/cli/error_json.h"
 
 namespace coterie::ranges_test {
 

@@ -5,9 +5,9 @@
 #include <variant>
 #include <vector>
 
-#include "client/cli/seed_list.h"
-#include "client/tool/arguments.h"
-#include "client/tool/exit_codes.h"
+#include "tools/cli/seed_list.h"
+#include "tools/coterie/arguments.h"
+#include "tools/coterie/exit_codes.h"
 
 using namespace coterie;
 using namespace coterie::tool;

@@ -7,12 +7,12 @@
 #include <string>
 #include <vector>
 
-#include "client/tool/bulk/export.h"
-#include "client/tool/bulk/import.h"
-#include "client/tool/bulk/summary.h"
-#include "client/tool/interruption.h"
-#include "client/tool/progress.h"
 #include "tests/unit/client/fake_time.h"
+#include "tools/coterie/bulk/export.h"
+#include "tools/coterie/bulk/import.h"
+#include "tools/coterie/bulk/summary.h"
+#include "tools/coterie/interruption.h"
+#include "tools/coterie/progress.h"
 
 using namespace coterie;
 using namespace coterie::tool;

@@ -10,11 +10,11 @@
 #include <vector>
 
 #include "base/random.h"
-#include "client/tool/files/byte_source.h"
-#include "client/tool/files/json.h"
-#include "client/tool/files/record_file.h"
-#include "client/tool/files/text.h"
-#include "client/tool/files/tsv.h"
+#include "tools/coterie/files/byte_source.h"
+#include "tools/coterie/files/json.h"
+#include "tools/coterie/files/record_file.h"
+#include "tools/coterie/files/text.h"
+#include "tools/coterie/files/tsv.h"
 
 using namespace coterie;
 using namespace coterie::tool;

@@ -5,10 +5,10 @@
 #include "base/random.h"
 #include "base/sealed_file.h"
 #include "base/utf8.h"
-#include "client/tool/collect/log_cursor.h"
-#include "client/tool/files/json.h"
-#include "client/tool/files/tsv.h"
 #include "client/values.h"
+#include "tools/coterie/collect/log_cursor.h"
+#include "tools/coterie/files/json.h"
+#include "tools/coterie/files/tsv.h"
 
 using namespace coterie;
 using namespace coterie::tool;

@@ -5,10 +5,10 @@
 #include <string>
 #include <vector>
 
-#include "client/tool/files/excerpt.h"
-#include "client/tool/files/text.h"
-#include "client/tool/moving/redis_url.h"
 #include "redis_formats/dump/rdb.h"
+#include "tools/coterie/files/excerpt.h"
+#include "tools/coterie/files/text.h"
+#include "tools/coterie/moving/redis_url.h"
 
 namespace coterie::tool::moving_test {
 namespace {

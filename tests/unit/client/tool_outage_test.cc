@@ -2,7 +2,7 @@
 
 #include <chrono>
 
-#include "client/tool/outage.h"
+#include "tools/coterie/outage.h"
 
 namespace coterie::tool {
 namespace {

@@ -5,10 +5,10 @@
 #include <map>
 #include <string>
 
-#include "client/tool/moving/snapshot_keys.h"
 #include "redis_formats/catalog_records.h"
 #include "redis_formats/partition_key.h"
 #include "redis_formats/string_records.h"
+#include "tools/coterie/moving/snapshot_keys.h"
 
 namespace coterie::tool::snapshot_keys_test {
 namespace {

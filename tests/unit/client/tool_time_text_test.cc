@@ -2,7 +2,7 @@
 
 #include <chrono>
 
-#include "client/cli/time_text.h"
+#include "tools/cli/time_text.h"
 
 using namespace coterie;
 using namespace coterie::tool;

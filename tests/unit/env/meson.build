@@ -1,6 +1,6 @@
 # For tls_files.h, which makes certificates as cluster-admin does.
 tls_files = declare_dependency(dependencies: env, link_with: static_library('coterie_test_certificates',
-  '../../../client/admin_tool/certificates/certificates.cc',
+  '../../../tools/cluster_admin/certificates/certificates.cc',
   implicit_include_directories: false, override_options: unit_options, dependencies: env))
 test('unit env', executable('unit_env',
   'datagrams_contract_test.cc', 'file_contract_test.cc', 'frame_reader_test.cc',

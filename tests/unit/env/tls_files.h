@@ -8,7 +8,7 @@
 
 #include "base/check.h"
 #include "base/env/tls/tls.h"
-#include "client/admin_tool/certificates/certificates.h"
+#include "tools/cluster_admin/certificates/certificates.h"
 
 namespace coterie::test {
 

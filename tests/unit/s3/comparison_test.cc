@@ -2,8 +2,8 @@
 
 #include <string>
 
-#include "client/backup/s3_comparison.h"
 #include "tests/unit/s3/paper_bucket.h"
+#include "tools/backup/s3_comparison.h"
 
 namespace coterie::s3::comparison_test {
 namespace {

@@ -1,0 +1,790 @@
+#include <algorithm>
+#include <cstdio>
+#include <ranges>
+#include <utility>
+
+#include <nlohmann/json.hpp>
+
+#include "base/text/name_rules.h"
+#include "base/wire/feature_bits.h"
+#include "ring/epoch_check.h"
+#include "ring/file_store.h"
+#include "ring/transition/resize.h"
+#include "tools/backup/restore.h"
+#include "tools/backup/s3_restore.h"
+#include "tools/cluster_admin/commands.h"
+#include "tools/cluster_admin/commands/backup_parts.h"
+#include "tools/cluster_admin/commands/bucket_command.h"
+#include "tools/cluster_admin/commands/changes.h"
+#include "tools/cluster_admin/commands/index_command.h"
+#include "tools/cluster_admin/commands/restore_accounts.h"
+#include "tools/cluster_admin/commands/restore_checks.h"
+#include "tools/cluster_admin/commands/restore_indexes.h"
+#include "tools/cluster_admin/views/rate_views.h"
+#include "tools/cluster_admin/views/table.h"
+
+namespace coterie::admin_tool {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+struct RestoreOptions {
+  std::string directory;
+  std::string key_file;
+  int number = 0;
+  std::vector<std::string> buckets;
+  std::string s3_bucket;
+  std::string new_name;  ///< empty if the buckets keep their names
+  bool replaces = false;
+  bool skips_accounts = false;
+  bool skips_buckets = false;
+  bool adds_keys = false;
+  bool is_dry_run = false;
+  RestoreConsent consent;
+  int rate = 32;
+};
+
+/// Returns a revision higher than any that the backed-up cluster has given to clients. That cluster
+/// may have kept running after the backup, and each purge there makes revisions jump. To be safe,
+/// this assumes one purge per second, from the start of the backup until an hour from now.
+std::uint64_t revisions_used(const Json& description) {
+  const std::int64_t age_ms = wall_clock_ms() - description.at("began_ms").get<std::int64_t>();
+  const auto since = static_cast<std::uint64_t>(std::max<std::int64_t>(age_ms, 0) / 1000 + 3600);
+  std::uint64_t base = 0;
+  for (const auto& bucket : description.at("buckets")) {
+    base = std::max(base, bucket.at("revision_base").get<std::uint64_t>());
+  }
+  return base + (description.at("generation").get<std::uint64_t>() + since) *
+                    limits::revisions_a_generation;
+}
+
+/// Returns a revision higher than any that the backed-up cluster has given to clients, as estimated
+/// from the newest readable backup. Returns 0 if no backup can be read.
+std::uint64_t newest_revisions_used(const Options& options, const Backups& backups) {
+  bool has_warned = false;
+  for (const std::uint64_t number : std::views::reverse(backups.numbers)) {
+    const auto chain = backups.open(number);
+    if (!chain && chain.error().code == ErrorCode::refused && !std::exchange(has_warned, true)) {
+      complain(options, exit_well,
+               chain.error().message +
+                   ". Without that key, revisions may be given a second time if "
+                   "the cluster was restored before that backup.");
+    }
+    // With a key, ignore plain backups, because anyone could have written them.
+    if (chain && (backups.keys.empty() || chain->summary.key))
+      return revisions_used(Json::parse(chain->summary.description));
+  }
+  return 0;
+}
+
+/// Prints which backup is about to be restored, so that the user can cancel if it is the wrong one.
+void announce_restore(const Options& options, const Backups& backups,
+                      const backup::Summary& chosen) {
+  const Json description = Json::parse(chosen.description);
+  std::string words = "restoring backup " + std::to_string(chosen.number) + " of " +
+                      utc_text(description.at("began_ms")) + ", which has " +
+                      with_commas(chosen.tally.records) + " records";
+  const auto before = backups.open(chosen.number - 1);
+  if (before && Json::parse(before->summary.description).at("cluster").at("id") !=
+                    description.at("cluster").at("id")) {
+    words += "\nNote that backup " + std::to_string(before->summary.number) +
+             " is of another cluster, and has " + with_commas(before->summary.tally.records) +
+             " records. --number chooses a backup.";
+  }
+  complain(options, exit_well, words);
+}
+
+/// Returns the ids of the file store's buckets. They are 0 if the document lacks the buckets.
+FileStore store_in(const Json& document) {
+  FileStore ids{};
+  for (const auto& bucket : document.at("buckets")) {
+    const auto name = bucket.at("name").get<std::string>();
+    if (name == file_index_name) ids.index = BucketId{bucket.at("id").get<std::uint32_t>()};
+    if (name == file_blocks_name) ids.blocks = BucketId{bucket.at("id").get<std::uint32_t>()};
+  }
+  return ids;
+}
+
+/// Adds the field `changes` to the result of a restore, and prints it.
+int show_restore(const Options& options, const RestoreChecks& checks, Json document,
+                 const std::string& words) {
+  document["changes"] = checks.changes();
+  // The names of objects may be invalid UTF-8.
+  const std::string text = document.dump(-1, ' ', false, Json::error_handler_t::replace);
+  std::printf("%s\n", options.json ? text.c_str() : words.c_str());
+  return exit_well;
+}
+
+int show_dry_run(const Options& options, const RestoreChecks& checks, std::uint64_t number) {
+  return show_restore(options, checks, {{"format", 1}, {"number", number}, {"dry_run", true}},
+                      "this was a dry run, so nothing was changed");
+}
+
+int verify_before_restore(const Options& options, const backup::Chain& chain) {
+  const Json description = Json::parse(chain.summary.description);
+  for (const auto& warning : description.at("warnings")) {
+    complain(options, exit_well, warning.get<std::string>());
+  }
+  auto fine = verify_files(chain);
+  if (fine) fine = backup::verify_items(chain, progress_of("verifying"));
+  return fine ? exit_well : backup_error(options, fine.error(), "Nothing was changed.");
+}
+
+std::string rights_of_copy(const std::string& old_name, const std::string& new_name) {
+  return "the roles for the bucket " + old_name + " do not apply to its copy. The roles for " +
+         new_name + " and the roles for all buckets apply";
+}
+
+/// Returns true if the node supports this bucket setting. `ring` is its answer to /v1/ring.
+bool knows_setting(const Json& ring, const char* setting) {
+  return ring.at("buckets").empty() || ring.at("buckets")[0].contains(setting);
+}
+
+/// Checks the option --as.
+Result<void> check_new_name(const RestoreOptions& own) {
+  const auto wrong = [](const std::string& why) { return fail(ErrorCode::invalid_argument, why); };
+  if (own.buckets.size() + (own.s3_bucket.empty() ? 0 : 1) != 1) {
+    return wrong("name exactly one bucket, with --bucket or --s3-bucket");
+  }
+  const std::string& old_name = own.buckets.empty() ? own.s3_bucket : own.buckets.front();
+  if (old_name == own.new_name) return wrong("the bucket has this name already; leave out --as");
+  if (own.buckets.empty()) {
+    if (is_s3_bucket_name(own.new_name)) return {};
+    return wrong(
+        "the name of an S3 bucket has 3 to 63 small letters and digits, with dots or hyphens "
+        "between them; it must not look like an IP address");
+  }
+  for (const std::string& name : {old_name, own.new_name}) {
+    if (name == file_index_name || name == file_blocks_name) {
+      return wrong(name + " is a part of the file store. To copy an S3 bucket, use --s3-bucket");
+    }
+    if (name == cursor_bucket_name) return wrong("the cluster itself needs the bucket " + name);
+  }
+  // check_bucket() also accepts the names of internal buckets, which have a space.
+  if (own.new_name.contains(' ')) return wrong("a bucket's name has no spaces");
+  return check_bucket({.id = {}, .name = own.new_name, .r = 1, .w = 1}, 1);
+}
+
+/// The steps of one restore. Each returns an exit code, and prints the reason if it fails.
+class RestoreSteps {
+ public:
+  RestoreSteps(const Options& options, const RestoreOptions& own, backup::Chain chain,
+               backup::Pace pace, std::uint64_t least_revision)
+      : options_(options),
+        own_(own),
+        chain_(std::move(chain)),
+        pace_(pace),
+        description_(Json::parse(chain_.summary.description)),
+        revision_base_(std::max(least_revision, revisions_used(description_))),
+        accounts_(options,
+                  own.skips_accounts || !own.buckets.empty()
+                      ? std::vector<std::string>()
+                      : description_.at("accounts").get<std::vector<std::string>>(),
+                  own.adds_keys),
+        checks_(options, own.consent, chain_) {}
+
+  int run() {
+    using Self = RestoreSteps;
+    for (const auto step : {&Self::choose_buckets, &Self::check_alone, &Self::check_accounts,
+                            &Self::warn_of_locks, &Self::verify, &Self::check_empty,
+                            &Self::compare_settings, &Self::compare_files, &Self::announce}) {
+      if (const int code = (this->*step)(); code != exit_well) return code;
+    }
+    if (own_.is_dry_run) return show_dry_run(options_, checks_, chain_.summary.number);
+    // Some checks run again. Clients may have written to the buckets, or protected their files,
+    // while the staging buckets were being filled.
+    for (const auto step :
+         {&Self::delete_leftovers, &Self::stage, &Self::check_alone, &Self::warn_of_high_revisions,
+          &Self::warn_of_lost_settings, &Self::fill, &Self::delete_leftovers, &Self::check_empty,
+          &Self::compare_files_again, &Self::follow_dropped_indexes, &Self::add_accounts,
+          &Self::finish}) {
+      if (const int code = (this->*step)(); code != exit_well) {
+        clean_up();
+        return code;
+      }
+    }
+    return exit_well;
+  }
+
+ private:
+  void clean_up() const {
+    Options plain = options_;
+    // The failed step has already printed a JSON document, so do not print a second one.
+    plain.json = false;
+    if (checks_.delete_own_staging(plain) == exit_well) return;
+    complain(plain, exit_well,
+             "staging buckets may be left. The next restore deletes them, on another machine with "
+             "--take-over. So does "
+             "`cluster-admin bucket delete`");
+  }
+
+  int give_order(const Json& order) {
+    const auto answer = tell_changes(options_, order.dump());
+    return answer ? exit_well : answer.error();
+  }
+
+  int choose_buckets() {
+    if (own_.skips_buckets) return exit_well;
+    std::string all;
+    for (const auto& bucket : description_.at("buckets")) {
+      const auto name = bucket.at("name").get<std::string>();
+      all += " " + name;
+      if (!own_.buckets.empty() && std::ranges::count(own_.buckets, name) == 0) continue;
+      buckets_.push_back(bucket);
+      names_.push_back(name);
+    }
+    for (const std::string& name : own_.buckets) {
+      if (std::ranges::count(names_, name) != 0) continue;
+      if (all.contains(file_index_name)) all += ". For an S3 bucket, use --s3-bucket " + name;
+      return usage_error(options_, ("the backup has no bucket " + name).append("; it has:" + all));
+    }
+    if (!own_.new_name.empty()) rename_bucket();
+    const auto whole = check_files_stay_together(names_);
+    if (!whole) return usage_error(options_, whole.error().message);
+    return has_files() ? check_node_knows_files() : exit_well;
+  }
+
+  /// Gives the restored bucket its new name. This copy gets no Redis database number, even if the
+  /// old number is free. Otherwise the clients of the original bucket would use the copy.
+  void rename_bucket() {
+    const std::string old_name = std::exchange(names_.front(), own_.new_name);
+    checks_.note(rights_of_copy(old_name, own_.new_name));
+    copies_database_ = !std::exchange(buckets_.front()["redis_database"], Json()).is_null();
+  }
+
+  [[nodiscard]] bool has_files() const { return std::ranges::count(names_, file_index_name) != 0; }
+
+  /// The asked node checks the other members when it finishes the restore. An older one would not.
+  int check_node_knows_files() {
+    const auto asked = ask(options_, "/v1/status");
+    if (!asked) return asked.error();
+    if (Json::parse(asked->body).contains("files")) return exit_well;
+    return complain(options_, exit_degraded,
+                    "the backup has files, which this node does not know; upgrade all nodes first\n"
+                    "Nothing was changed.");
+  }
+
+  /// Checks whether the backup's user accounts can be restored to this cluster, before the slow
+  /// steps begin.
+  int check_accounts() {
+    const auto changes = accounts_.preview();
+    if (!changes) return changes.error();
+    for (const std::string& change : *changes) checks_.note(change);
+    return exit_well;
+  }
+
+  int check_alone() { return checks_.check_alone(); }
+
+  /// Notes the settings of the present buckets that decide how safe their data is, and that differ
+  /// in the backup.
+  int compare_settings() {
+    const auto asked = ask(options_, buckets_path);
+    if (!asked) return asked.error();
+    const Json ring = Json::parse(asked->body);
+    bool has_number = false;
+    for (const auto& present : ring.at("buckets")) {
+      const auto name = std::ranges::find(names_, present.at("name").get<std::string>());
+      if (name == names_.end()) continue;
+      const auto index = static_cast<std::size_t>(name - names_.begin());
+      Json restored = buckets_[index];
+      restored.update(staging_order(index, ring.at("cluster").at("replicas")));
+      for (const char* setting : {"kind", "r", "w", "sloppy", "durability", "resolver",
+                                  "time_to_live_s", "max_bytes", "evict", "redis_layout"}) {
+        if (!present.contains(setting) || !restored.contains(setting)) continue;
+        if (present[setting] == restored[setting]) continue;
+        checks_.note("the bucket " + *name + " gets " + setting + " = " + restored[setting].dump() +
+                     " in place of " + present[setting].dump());
+      }
+      // A restore keeps an existing rate limit, so report only a limit that the restore adds.
+      for (const char* rate : {"max_requests_per_second", "max_bytes_per_second"}) {
+        if (present.value(rate, Json()) != 0 || restored.value(rate, Json(0)) == 0) continue;
+        checks_.note("the bucket " + *name + " gets " + rate + " = " + restored[rate].dump());
+      }
+      has_number |= note_database(*name, present, restored);
+    }
+    for (std::size_t i = 0; i < names_.size() && knows_setting(ring, "indexes"); ++i) {
+      const RestoredIndexes indexes = restored_indexes(restored_bucket(i, ring), asked->body);
+      for (const std::string& change : indexes.changes) checks_.note(change);
+    }
+    if (copies_database_ && !has_number) {
+      checks_.note("the bucket " + own_.new_name +
+                   " gets no Redis database number. To give it one: cluster-admin bucket set " +
+                   own_.new_name + " --redis-database NUMBER");
+    }
+    return exit_well;
+  }
+
+  /// Adds a note if the restore affects the bucket's Redis database. Returns false if the bucket
+  /// has no database number.
+  bool note_database(const std::string& name, const Json& present, const Json& restored) {
+    const Json number = present.value("redis_database", Json());
+    if (number.is_null()) return false;
+    if (restored.value("kind", Json()) != "linearizable" &&
+        restored.value("resolver", Json()) == "siblings") {
+      checks_.note("the bucket " + name + " will no longer be the Redis database " + number.dump() +
+                   ", because the restored bucket keeps siblings");
+    } else if (!own_.new_name.empty()) {
+      checks_.note("the bucket " + name + " stays the Redis database " + number.dump() +
+                   ", so Redis clients will see the restored data");
+    }
+    return true;
+  }
+
+  int compare_files() {
+    return has_files() ? checks_.compare_files(store_in(description_), {}) : exit_well;
+  }
+
+  int compare_files_again() {
+    if (!has_files()) return exit_well;
+    auto cluster = connect_client(options_);
+    if (!cluster) return cluster.error();
+    const auto fine = checks_.compare_files_again(*cluster);
+    return fine ? exit_well : backup_error(options_, fine.error(), restore_again);
+  }
+
+  int announce() { return checks_.announce(); }
+
+  /// A lock is an ordinary record, so this command cannot tell whether somebody holds one. The
+  /// warning comes before the slow steps, so that the user can still cancel.
+  int warn_of_locks() {
+    if (!own_.replaces) return exit_well;
+    const auto asked = ask(options_, buckets_path);
+    if (!asked) return asked.error();
+    const Json ring = Json::parse(asked->body);
+    std::string names;
+    for (const auto& bucket : ring.at("buckets")) {
+      const auto name = bucket.at("name").get<std::string>();
+      const bool is_replaced = std::ranges::count(names_, name) != 0;
+      const bool may_have_locks =
+          bucket.value("kind", "") == "linearizable" && name != file_index_name;
+      if (is_replaced && may_have_locks) names += " " + name;
+    }
+    if (names.empty()) return exit_well;
+    return complain(
+        options_, exit_well,
+        "warning: locks go back to their state in the backup, in these buckets:" + names +
+            "\nA second program can then take a lock while its holder still runs. If "
+            "programs hold locks there, press Ctrl-C and stop them first.");
+  }
+
+  int verify() { return verify_before_restore(options_, chain_); }
+
+  int check_empty() {
+    if (own_.replaces) return exit_well;
+    auto cluster = connect_client(options_);
+    if (!cluster) return cluster.error();
+    std::string used;
+    for (const std::string& name : cluster->buckets()) {
+      if (std::ranges::count(names_, name) == 0) continue;
+      const auto has_data = backup::holds_data(*cluster, name);
+      if (!has_data) return backup_error(options_, has_data.error(), restore_again);
+      if (*has_data) used += " " + name;
+    }
+    if (used.empty()) return exit_well;
+    return complain(options_, exit_degraded,
+                    "these buckets of the cluster hold data:" + used +
+                        "\nNo bucket was replaced. To erase this data, add --replace. To restore "
+                        "only other buckets, name them with --bucket. To restore one under an "
+                        "unused name, also give --as NAME.");
+  }
+
+  /// Deletes the staging buckets of interrupted restores. This runs twice, because the last order
+  /// of a killed restore may still take effect after the first time.
+  int delete_leftovers() { return checks_.delete_leftovers(); }
+
+  int stage() {
+    const auto asked = ask(options_, buckets_path);
+    if (!asked) return asked.error();
+    const Json ring = Json::parse(asked->body);
+    for (std::size_t i = 0; i < buckets_.size(); ++i) {
+      Json order = staging_order(i, ring.at("cluster").at("replicas"));
+      // Older nodes refuse these settings, and older backups lack them. Nodes then find the layout
+      // from the restored keys.
+      for (const char* setting :
+           {"redis_database", "redis_layout", "compression", "feed_s", "max_bytes", "evict",
+            "max_requests_per_second", "max_bytes_per_second"}) {
+        if (knows_setting(ring, setting)) order[setting] = buckets_[i].value(setting, Json());
+      }
+      const RestoredIndexes indexes = restored_indexes(restored_bucket(i, ring), asked->body);
+      if (!indexes.all.empty() && knows_setting(ring, "indexes")) {
+        order["indexes"] = indexes.definitions;
+        for (const RestoredIndex& each : indexes.all) staged_indexes_.emplace_back(i, each);
+      }
+      if (const int code = give_order(order); code != exit_well) return code;
+    }
+    wait_for_others(options_);
+    return exit_well;
+  }
+
+  /// If the operator has dropped an index during the restore, drops it from the staging bucket too.
+  /// If that index had --plain-terms, stops the restore instead.
+  int follow_dropped_indexes() {
+    if (staged_indexes_.empty()) return exit_well;
+    const auto asked = ask(options_, buckets_path);
+    if (!asked) return asked.error();
+    const Json ring = Json::parse(asked->body);
+    for (const auto& [at, staged] : staged_indexes_) {
+      const auto wanted = restored_indexes(restored_bucket(at, ring), asked->body).all;
+      const auto now = std::ranges::find(wanted, staged.name, &RestoredIndex::name);
+      const bool is_wanted = now != wanted.end() && now->entries == staged.entries;
+      if (staged.has_plain_terms && !(is_wanted && now->has_plain_terms)) {
+        return complain(options_, exit_degraded,
+                        "the index " + staged.words + " was dropped during the restore of " +
+                            names_[at] + ", which would bring it back.\n" + restore_again);
+      }
+      // The staging bucket has no indexes if a member is too old to support them.
+      if (is_wanted || !has_index(asked->body, staging_name(at), staged.name)) continue;
+      const auto dropped = send_index_drop(options_, staging_name(at), staged.name);
+      if (!dropped) return dropped.error();
+    }
+    return exit_well;
+  }
+
+  int warn_of_high_revisions() {
+    const auto asked = ask(options_, buckets_path);
+    if (!asked) return asked.error();
+    const Json ring = Json::parse(asked->body);
+    for (const auto& bucket : ring.at("buckets")) {
+      if (!bucket.at("name").get<std::string>().starts_with(staging_prefix)) continue;
+      if (bucket.at("revision_base").get<std::uint64_t>() < (1ULL << 53)) continue;
+      return complain(
+          options_, exit_well,
+          "revisions and fencing tokens will be above 2^53. JavaScript and jq 1.6 round "
+          "such numbers, so clients must read them as 64-bit integers");
+    }
+    return exit_well;
+  }
+
+  int warn_of_lost_settings() {
+    const auto asked = ask(options_, buckets_path);
+    if (!asked) return asked.error();
+    const Json ring = Json::parse(asked->body);
+    for (std::size_t i = 0; i < buckets_.size(); ++i) {
+      const std::string staged = staging_name(i);
+      const std::string compression = buckets_[i].value("compression", "none");
+      const int feed = buckets_[i].value("feed_s", 0);
+      const auto max_bytes = buckets_[i].value("max_bytes", std::uint64_t{0});
+      const auto warn = [&](const std::string& what, const std::string& option) {
+        std::string text = "not all members know " + what;
+        text.append(". After their upgrade, run: cluster-admin bucket set ").append(names_[i]);
+        complain(options_, exit_well, text + option);
+      };
+      for (const auto& bucket : ring.at("buckets")) {
+        if (bucket.at("name") != staged) continue;
+        if (bucket.value("compression", "none") != compression) {
+          warn("compression", " --compression " + compression);
+        }
+        if (bucket.value("feed_s", 0) != feed) warn("feeds", " --feed " + std::to_string(feed));
+        if (bucket.value("max_bytes", std::uint64_t{0}) != max_bytes) {
+          warn("size limits", " --max-size " + std::to_string(max_bytes) + " --evict " +
+                                  buckets_[i].value("evict", "none"));
+        }
+        if (const StatedRate rate = max_rate_of(buckets_[i]); max_rate_of(bucket) != rate) {
+          warn("rate limits", " --max-rate " + rate_text(rate));
+        }
+        const Json indexes = buckets_[i].value("indexes", Json::array());
+        if (bucket.value("indexes", Json::array()).size() < indexes.size()) {
+          complain(options_, exit_well,
+                   "not all members know indexes. After their upgrade, run `cluster-admin index "
+                   "create` for these indexes of the bucket " +
+                       names_[i] + ": " + indexes.dump());
+        }
+      }
+    }
+    return exit_well;
+  }
+
+  [[nodiscard]] std::string staging_name(std::size_t index) const {
+    return std::string(staging_prefix) + run_ + std::to_string(index);
+  }
+
+  [[nodiscard]] RestoredBucket restored_bucket(std::size_t index, const Json& ring) const {
+    return {
+        .saved = buckets_[index].dump(),
+        .name = names_[index],
+        .is_of_this_cluster = ring.at("cluster").at("id") == description_.at("cluster").at("id")};
+  }
+
+  [[nodiscard]] Json staging_order(std::size_t index, std::uint32_t replicas) const {
+    const Json& bucket = buckets_[index];
+    Json order = {{"action", "stage_bucket"},
+                  {"name", run_ + std::to_string(index)},
+                  {"r", bucket.at("r")},
+                  {"w", bucket.at("w")},
+                  {"revision_base", revision_base_}};
+    if (bucket.at("r").is_number()) {
+      const auto fitted =
+          transition::resized(transition::Quorums{.r = bucket.at("r"), .w = bucket.at("w")},
+                              {.from = description_.at("cluster").at("replicas"), .to = replicas});
+      order["r"] = fitted.r;
+      order["w"] = fitted.w;
+    }
+    for (const char* setting : {"kind", "sloppy", "durability", "resolver", "time_to_live_s"}) {
+      order[setting] = bucket.at(setting);
+    }
+    return order;
+  }
+
+  int fill() {
+    auto cluster = connect_client(options_);
+    if (!cluster) return cluster.error();
+    backup::Restore restore{
+        .client = *cluster, .pace = pace_, .progress = progress_of("restoring")};
+    for (std::size_t i = 0; i < buckets_.size(); ++i) {
+      const BucketId id{buckets_[i].at("id").get<std::uint32_t>()};
+      restore.staging[id] = staging_name(i);
+    }
+    const auto records = backup::restore_items(chain_, std::move(restore));
+    if (!records) return backup_error(options_, records.error(), restore_again);
+    records_ = *records;
+    return exit_well;
+  }
+
+  int add_accounts() { return accounts_.run(); }
+
+  int finish() {
+    std::string names;
+    for (const std::string& name : names_) names += " " + name;
+    if (!own_.skips_buckets) {
+      const auto before = ask_quietly(options_, buckets_path);
+      const int code = give_order({{"action", "finish_restore"},
+                                   {"prefix", std::string(staging_prefix) + run_},
+                                   {"names", names}});
+      if (code != exit_well) return code;
+      wait_for_others(options_);
+      if (before) warn_of_lost_indexes(options_, before->body, names_);
+      warn_of_blocked_indexes(options_, names_);
+    }
+    const std::vector<std::string>& users = accounts_.added_users();
+    const Json document = {{"format", 1},
+                           {"number", chain_.summary.number},
+                           {"buckets", names_},
+                           {"records", records_},
+                           {"accounts", users.size()},
+                           {"users", users},
+                           {"keys_left_out", accounts_.keys_left_out()}};
+    std::string words = "backup " + std::to_string(chain_.summary.number) + " of " +
+                        utc_text(description_.at("began_ms")) + " is restored, ";
+    words += own_.skips_buckets
+                 ? "without its buckets"
+                 : "with " + with_commas(records_) + " records in these buckets:" + names;
+    if (!users.empty()) words += "\naccounts added: " + with_commas(users.size());
+    return show_restore(options_, checks_, document, words);
+  }
+
+  const Options& options_;
+  const RestoreOptions& own_;
+  backup::Chain chain_;
+  backup::Pace pace_;
+  Json description_;
+  std::uint64_t revision_base_;
+  AccountRestore accounts_;
+  RestoreChecks checks_;
+  // The names of the staging buckets have this text, so that two restores never write to the same
+  // bucket.
+  std::string run_ = checks_.staging_name();
+  std::vector<Json> buckets_;
+  bool copies_database_ = false;    // true if --as gives a Redis database a new name
+  std::vector<std::string> names_;  // the final name of each bucket in buckets_
+  /// The staged indexes, each with its bucket's place in buckets_.
+  std::vector<std::pair<std::size_t, RestoredIndex>> staged_indexes_;
+  std::uint64_t records_ = 0;
+};
+
+/// The steps of a restore with --s3-bucket. They return exit codes, like those of RestoreSteps.
+class S3RestoreSteps {
+ public:
+  S3RestoreSteps(const Options& options, const RestoreOptions& own, const backup::Chain& chain,
+                 backup::Pace pace)
+      : options_(options),
+        own_(own),
+        chain_(chain),
+        pace_(pace),
+        description_(Json::parse(chain.summary.description)),
+        names_{own.s3_bucket, own.new_name.empty() ? own.s3_bucket : own.new_name},
+        checks_(options, own.consent, chain) {}
+
+  int run() {
+    using Self = S3RestoreSteps;
+    for (const auto step : {&Self::check_versions, &Self::find_bucket, &Self::check_alone,
+                            &Self::verify, &Self::compare_files, &Self::announce}) {
+      if (const int code = (this->*step)(); code != exit_well) return code;
+    }
+    if (own_.is_dry_run) return show_dry_run(options_, checks_, chain_.summary.number);
+    for (const auto step : {&Self::delete_leftovers, &Self::create_store, &Self::restore}) {
+      if (const int code = (this->*step)(); code != exit_well) return code;
+    }
+    return exit_well;
+  }
+
+ private:
+  /// A silent member of unknown version passes. If it is old and returns, the restore fails safely.
+  int check_versions() {
+    return check_members_have(options_, wire::snapshots_feature, "--s3-bucket");
+  }
+
+  /// A restore with staging buckets may be about to replace all S3 buckets.
+  int check_alone() { return checks_.check_alone(); }
+  int compare_files() { return checks_.compare_files(store_in(description_), names_); }
+  int delete_leftovers() { return checks_.delete_leftovers(); }
+
+  int announce() {
+    if (!own_.new_name.empty()) {
+      checks_.note(rights_of_copy(names_.source, names_.target));
+      checks_.note("if " + names_.source + " had a policy, it applies to the copy, although its " +
+                   "text keeps the old name");
+    }
+    return checks_.announce();
+  }
+
+  int find_bucket() {
+    const auto names = backup::find_s3_buckets(chain_, store_in(description_), own_.s3_bucket);
+    if (!names) return backup_error(options_, names.error(), "Nothing was changed.");
+    if (names->contains(own_.s3_bucket)) return exit_well;
+    std::string words = "the backup has no S3 bucket " + own_.s3_bucket;
+    words += names->empty() ? "; it has no S3 buckets at all" : "; it has:";
+    for (const std::string& name : *names) words += " " + name;
+    return usage_error(options_, words);
+  }
+
+  int verify() { return verify_before_restore(options_, chain_); }
+
+  int create_store() {
+    const auto asked = ask(options_, buckets_path);
+    if (!asked) return asked.error();
+    if (store_in(Json::parse(asked->body)).index != BucketId{}) return exit_well;
+    const auto answer = tell_changes(options_, R"({"action":"create_file_store"})");
+    if (!answer) return answer.error();
+    wait_for_others(options_);
+    return exit_well;
+  }
+
+  int restore() {
+    auto cluster = connect_client(options_);
+    if (!cluster) return cluster.error();
+    const auto restored = backup::restore_s3_bucket(
+        chain_, {.client = *cluster,
+                 .ids = store_in(description_),
+                 .bucket = names_,
+                 .replaces = own_.replaces,
+                 .run = checks_.run(),
+                 .pace = pace_,
+                 .progress = progress_of("restoring"),
+                 .check = [&](const backup::KeepAlive& keep_alive) {
+                   return checks_.compare_files_again(*cluster, keep_alive);
+                 }});
+    if (!restored) return backup_error(options_, restored.error());
+    const Json document = {{"format", 1},
+                           {"number", chain_.summary.number},
+                           {"buckets", Json::array()},
+                           {"records", restored->records},
+                           {"accounts", 0},
+                           {"users", Json::array()},
+                           {"s3_bucket", names_.target},
+                           {"objects", restored->objects}};
+    const std::string words = "the S3 bucket " + names_.target + " is restored from backup " +
+                              std::to_string(chain_.summary.number) + " of " +
+                              utc_text(description_.at("began_ms")) + ", with " +
+                              with_commas(restored->objects) +
+                              (restored->objects == 1 ? " object" : " objects");
+    return show_restore(options_, checks_, document, words);
+  }
+
+  const Options& options_;
+  const RestoreOptions& own_;
+  const backup::Chain& chain_;
+  backup::Pace pace_;
+  Json description_;
+  backup::S3Names names_;
+  RestoreChecks checks_;
+};
+
+int run_restore(const Options& options, const RestoreOptions& own) {
+  if (!own.s3_bucket.empty() && !own.buckets.empty()) {
+    return usage_error(options, "--s3-bucket and --bucket need separate commands");
+  }
+  const bool lacks_accounts = own.skips_accounts || !own.buckets.empty() || !own.s3_bucket.empty();
+  if (lacks_accounts && (own.skips_buckets || own.adds_keys)) {
+    return usage_error(options,
+                       "--only-accounts and --add-keys do not go with --no-accounts, --bucket or "
+                       "--s3-bucket, which restore no accounts");
+  }
+  if (const auto fine = own.new_name.empty() ? Result<void>() : check_new_name(own); !fine) {
+    return usage_error(options, "--as: " + fine.error().message);
+  }
+  if (own.number < 0) return usage_error(options, "--number cannot be negative");
+  const auto pace = pace_of(options, own.rate);
+  if (!pace) return pace.error();
+  const auto backups = find_backups(options, own.directory, own.key_file);
+  if (!backups) return backups.error();
+  const auto wanted =
+      own.number == 0 ? backups->numbers.back() : static_cast<std::uint64_t>(own.number);
+  auto chain = backups->open(wanted);
+  if (chain && !own.key_file.empty() && !chain->summary.key) {
+    // Anyone who can write to the directory could have made this file.
+    chain = fail(ErrorCode::refused, backup::file_name(wanted) +
+                                         " is not encrypted, so the key cannot show that it is "
+                                         "yours; if you trust it, leave out --key-file");
+  }
+  if (chain) {
+    announce_restore(options, *backups, chain->summary);
+    if (!own.s3_bucket.empty()) return S3RestoreSteps(options, own, *chain, *pace).run();
+    const std::uint64_t revisions = newest_revisions_used(options, *backups);
+    return RestoreSteps(options, own, *std::move(chain), *pace, revisions).run();
+  }
+  return backup_error(options, chain.error(),
+                      "To see all backups: cluster-admin verify-backup " + own.directory);
+}
+
+}  // namespace
+
+Command restore_command() {
+  return command_with<RestoreOptions>(
+      {.name = "restore",
+       .summary = "Put the buckets and accounts of a backup into a cluster of any size",
+       .details =
+           "The backup is verified first. The command then says which protections and accounts it "
+           "changes. Clients see the restored buckets only when all are "
+           "complete, but the objects of --s3-bucket one by one. If the command is interrupted, "
+           "run it again; on another machine, in a new container or after a reboot, add "
+           "--take-over.",
+       .examples = R"(
+  cluster-admin restore /var/backups/coterie  the newest backup
+  cluster-admin restore /var/backups/coterie --number 7 --bucket carts --replace
+  cluster-admin restore /var/backups/coterie --bucket carts --as old-carts
+  cluster-admin restore /var/backups/coterie --s3-bucket photos --replace)"},
+      [](OptionList& list, RestoreOptions& own) {
+        list.add("DIRECTORY", own.directory, "the directory of the backups", {.is_required = true});
+        list.add("--number", own.number, "the backup to restore; the default is the newest");
+        list.add("--bucket", own.buckets,
+                 "restore only this bucket, and no accounts; may be repeated");
+        list.add("--s3-bucket", own.s3_bucket,
+                 "restore only this S3 bucket; the other S3 buckets stay as they are",
+                 {.may_be_empty = false});
+        list.add("--as", own.new_name,
+                 "give the one restored bucket this name; the original stays as it is",
+                 {.may_be_empty = false});
+        list.add_flag("--replace", own.replaces,
+                      "erase the data that the cluster has in buckets of the same names");
+        list.add_flag("--no-accounts", own.skips_accounts,
+                      "add no users; otherwise those deleted since the backup come back");
+        list.add_flag("--only-accounts", own.skips_buckets, "restore the users, and no buckets");
+        list.add_flag(
+            "--add-keys", own.adds_keys,
+            "give the users that exist their access keys of the backup, even deleted ones");
+        list.add_flag(
+            "--widen-access", own.consent.widens_access,
+            "go on even if the backup's ACLs or policies open an S3 bucket to more people");
+        list.add_flag("--erase-locked", own.consent.erases_locked,
+                      "go on even if versions under an object lock are erased or lose their lock");
+        list.add_flag("--take-over", own.consent.takes_over,
+                      "give up an unfinished restore that began on another machine");
+        list.add_flag("--dry-run", own.is_dry_run,
+                      "only say which protections and accounts the restore would change");
+        add_key_option(list, own.key_file);
+        add_rate_option(list, own.rate);
+      },
+      run_restore);
+}
+
+}  // namespace coterie::admin_tool

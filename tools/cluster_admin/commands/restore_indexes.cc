@@ -1,0 +1,129 @@
+#include "tools/cluster_admin/commands/restore_indexes.h"
+
+#include <algorithm>
+
+#include <nlohmann/json.hpp>
+
+#include "base/index_limits.h"
+#include "ring/index.h"
+#include "tools/cluster_admin/commands/backup_parts.h"
+
+namespace coterie::admin_tool {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+Json indexes_in(const Json& ring, const std::string& bucket_name) {
+  for (const auto& bucket : ring.at("buckets")) {
+    if (bucket.at("name") == bucket_name) return bucket.value("indexes", Json::array());
+  }
+  return Json::array();
+}
+
+/// Returns the element of `list` that has the same name as `wanted`, or null.
+const Json* namesake_in(const Json& list, const Json& wanted) {
+  for (const Json& each : list) {
+    if (each.at("name") == wanted.at("name")) return &each;
+  }
+  return nullptr;
+}
+
+bool is_hashed(const Json* index) {
+  return index != nullptr && index->at("terms") == "hashed";
+}
+
+std::string index_words(const Json& index) {
+  std::string fields;
+  for (const Json& each : index.at("fields")) {
+    fields += (fields.empty() ? "" : ", ") + each.get<std::string>();
+  }
+  const char* option = index.at("terms") == "shown" ? " with --plain-terms" : "";
+  return index.at("name").get<std::string>() + " (" +
+         (fields == whole_value_field ? "members" : fields) + ")" +
+         (is_hashed(&index) ? " with --equal-only" : option);
+}
+
+Json indexes_after_restore(const RestoredBucket& bucket, const Json& ring) {
+  const Json in_backup = Json::parse(bucket.saved);
+  const Json present = indexes_in(ring, bucket.name);
+  // With --as, the bucket from which the backup was made has another name.
+  const Json under_old_name = indexes_in(ring, in_backup.at("name"));
+  const Json& original = bucket.is_of_this_cluster ? under_old_name : present;
+  Json out = in_backup.value("indexes", Json::array());
+  for (Json& saved : out) {
+    // A restore must not make terms readable that the operator has hidden or dropped since.
+    const Json* now = namesake_in(original, saved);
+    const Json* replaced = namesake_in(present, saved);
+    if (is_hashed(namesake_in(under_old_name, saved)) || is_hashed(replaced)) {
+      saved["terms"] = "hashed";
+    } else if (replaced != nullptr && replaced->at("terms") == "shown" &&
+               replaced->at("fields") == saved["fields"]) {
+      saved["terms"] = "shown";
+    } else if (now != nullptr && now->at("fields") == saved["fields"]) {
+      saved["terms"] = now->at("terms");
+    } else if (bucket.is_of_this_cluster && saved["terms"] == "shown") {
+      saved["terms"] = "plain";
+    }
+  }
+  if (in_backup.value("kind", "") == "linearizable") return out;
+  for (const Json& each : present) {
+    if (out.size() < limits::indexes_a_bucket && namesake_in(out, each) == nullptr) {
+      out.push_back(each);
+    }
+  }
+  return out;
+}
+
+}  // namespace
+
+RestoredIndexes restored_indexes(const RestoredBucket& bucket, const std::string& ring) {
+  RestoredIndexes out;
+  const auto note_others = [&](const Json& some, const Json& known, const char* verb) {
+    for (const Json& each : some) {
+      if (std::find(known.begin(), known.end(), each) != known.end()) continue;
+      out.changes.push_back("the bucket " + bucket.name + verb + index_words(each));
+    }
+  };
+  const Json document = Json::parse(ring);
+  const Json present = indexes_in(document, bucket.name);
+  const Json restored = indexes_after_restore(bucket, document);
+  if (!restored.empty()) out.definitions = restored.dump();
+  for (const Json& each : restored) {
+    out.all.push_back({.name = each.at("name").get<std::string>(),
+                       .entries = each.at("fields").dump() + (is_hashed(&each) ? " hashed" : ""),
+                       .words = index_words(each),
+                       .has_plain_terms = each.at("terms") == "shown"});
+  }
+  note_others(present, restored, " loses the index ");
+  note_others(restored, present, " gets the index ");
+  return out;
+}
+
+bool has_index(const std::string& ring, const std::string& bucket, const std::string& name) {
+  return namesake_in(indexes_in(Json::parse(ring), bucket), Json{{"name", name}}) != nullptr;
+}
+
+void warn_of_lost_indexes(const Options& options, const std::string& before,
+                          const std::vector<std::string>& names) {
+  const auto asked = ask_quietly(options, buckets_path);
+  if (!asked) return;
+  const Json now = Json::parse(asked->body, nullptr, false);
+  const Json former = Json::parse(before, nullptr, false);
+  if (!now.contains("buckets") || !former.contains("buckets")) return;
+  for (const std::string& name : names) {
+    const Json kept = indexes_in(now, name);
+    for (const Json& each : indexes_in(former, name)) {
+      const auto is_same = [&each](const Json& other) {
+        // Only a hashed index answers fewer queries than the other forms.
+        return other.at("name") == each.at("name") && other.at("fields") == each.at("fields") &&
+               (other.at("terms") != "hashed" || each.at("terms") == "hashed");
+      };
+      if (std::any_of(kept.begin(), kept.end(), is_same)) continue;
+      complain(options, exit_well,
+               "warning: the bucket " + name +
+                   " has lost this index, which does not fit the restored bucket: " + each.dump());
+    }
+  }
+}
+
+}  // namespace coterie::admin_tool

@@ -1,0 +1,205 @@
+#include "tools/cluster_admin/local/local_cluster.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <csignal>
+#include <fstream>
+#include <system_error>
+#include <utility>
+
+#include "base/env/posix/paths.h"
+#include "tools/cli/profile.h"
+#include "tools/cluster_admin/local/local_cut.h"
+
+namespace coterie::admin_tool {
+namespace {
+
+/// This file marks a directory as holding a local cluster. Each command holds a lock on the file
+/// while working on the cluster. If parents were made for the directory, the file has the path of
+/// the outermost one.
+constexpr const char* local_mark_file = "local-cluster";
+constexpr auto local_stop_patience = std::chrono::seconds(60);
+
+auto directory_failure(const std::filesystem::path& path, const std::error_code& error) {
+  return fail(ErrorCode::io, "cannot use " + path.string() + ": " + error.message());
+}
+
+/// Returns the outermost parent of the directory that does not exist, or an empty path.
+std::filesystem::path outermost_missing_parent(const std::filesystem::path& directory) {
+  std::error_code ignored;
+  std::filesystem::path out;
+  auto parent = (std::filesystem::weakly_canonical(directory, ignored) / "").parent_path();
+  while (parent.has_relative_path()) {
+    parent = parent.parent_path();
+    if (!std::filesystem::exists(parent, ignored)) out = parent;
+  }
+  return out;
+}
+
+}  // namespace
+
+Result<bool> LocalCluster::lock(bool may_create) {
+  std::error_code error;
+  const auto mark = directory_ / local_mark_file;
+  const std::string made = outermost_missing_parent(directory_);
+  const bool is_unused =
+      !std::filesystem::exists(directory_, error) || std::filesystem::is_empty(directory_, error);
+  if (is_unused && may_create) std::filesystem::create_directories(directory_, error);
+  if (error) return directory_failure(directory_, error);
+  if (is_unused && !may_create) {
+    return fail(ErrorCode::not_found, "there is no local cluster in " + directory_.string());
+  }
+  if (!is_unused && !std::filesystem::is_regular_file(mark, error)) {
+    return fail(ErrorCode::refused, directory_.string() +
+                                        " is not empty, and is no local cluster; choose another "
+                                        "--directory");
+  }
+  lock_ = FileDescriptor(::open(mark.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  struct stat facts {};
+  if (!lock_.is_open() || ::flock(lock_.get(), LOCK_EX) < 0 || ::fstat(lock_.get(), &facts) < 0 ||
+      (!made.empty() && ::write(lock_.get(), made.data(), made.size()) < 0)) {
+    return directory_failure(mark, {errno, std::generic_category()});
+  }
+  return facts.st_nlink > 0;
+}
+
+Result<LocalCluster> LocalCluster::open(const std::filesystem::path& directory, bool may_create) {
+  if (auto fit = check_directory_argument(directory); !fit) return std::unexpected(fit.error());
+  std::error_code error;
+  LocalCluster cluster;
+  cluster.directory_ = std::filesystem::absolute(directory, error);
+  Result<bool> is_locked = false;
+  while (is_locked && !*is_locked) is_locked = cluster.lock(may_create);
+  if (!is_locked) return std::unexpected(is_locked.error());
+  // Find the highest node number that has a folder. Search downwards, because the user may have
+  // deleted a folder in the middle.
+  std::size_t count = local_nodes_most;
+  while (count > 0 && !std::filesystem::exists(cluster.folder_of(count), error)) --count;
+  while (cluster.nodes_.size() < count) cluster.read_next_node();
+  read_local_sides(cluster.directory_, cluster.nodes_);
+  return cluster;
+}
+
+std::filesystem::path LocalCluster::folder_of(std::size_t number) const {
+  return directory_ / ("node" + std::to_string(number));
+}
+
+void LocalCluster::read_next_node() {
+  const auto folder = folder_of(nodes_.size() + 1);
+  nodes_.push_back({.number = nodes_.size() + 1,
+                    .directory = folder,
+                    .config = read_local_config(folder),
+                    .process = LocalProcess::find(folder)});
+}
+
+Result<void> LocalCluster::grow(std::size_t count, bool wants_free_ports,
+                                std::span<const std::string> sites) {
+  std::vector<LocalConfig> configs;
+  for (const auto& node : nodes_) {
+    if (!node.config) return std::unexpected(node.config.error());
+    configs.push_back(*node.config);
+  }
+  if (auto planned = plan_local_nodes(configs, count, wants_free_ports); !planned) return planned;
+  while (nodes_.size() < count) {
+    const auto folder = folder_of(nodes_.size() + 1);
+    std::error_code error;
+    std::filesystem::create_directory(folder, error);
+    if (error) return directory_failure(folder, error);
+    if (!sites.empty()) configs[nodes_.size()].site = sites[nodes_.size()];
+    if (auto written = write_local_config(folder, configs[nodes_.size()]); !written) return written;
+    read_next_node();
+  }
+  planned_ = std::move(configs);
+  return write_local_profile(directory_, planned_);
+}
+
+Result<std::vector<std::string>> LocalCluster::erase() {
+  auto ended = end_local_nodes(nodes_, SIGKILL);
+  if (ended) ended = kill_all_local_nodes(directory_);
+  if (!ended) return std::unexpected(ended.error());
+  std::error_code error;
+  for (; !nodes_.empty(); nodes_.pop_back()) {
+    std::filesystem::remove_all(nodes_.back().directory, error);
+    if (error) return directory_failure(nodes_.back().directory, error);
+  }
+  for (const auto& file : {directory_ / tool::local_profile_file, directory_ / local_sides_file,
+                           fresh_local_profile(directory_)}) {
+    std::filesystem::remove(file, error);
+    if (error) return directory_failure(file, error);
+  }
+  std::vector<std::string> others;
+  for (std::filesystem::directory_iterator at(directory_, error), end; at != end;
+       at.increment(error)) {
+    if (at->path().filename() != local_mark_file) others.push_back(at->path().filename());
+  }
+  if (error) return directory_failure(directory_, error);
+  std::ranges::sort(others);
+  // If the user has other files here, keep the marker too: a new cluster refuses a non-empty
+  // directory without one.
+  if (others.empty()) remove_directory();
+  return others;
+}
+
+/// rmdir() removes neither a link nor a directory that has other files.
+void LocalCluster::remove_directory() const {
+  std::string made;
+  std::getline(std::ifstream(directory_ / local_mark_file), made, '\0');
+  std::error_code ignored;
+  const auto place = std::filesystem::canonical(directory_, ignored);
+  std::filesystem::remove(directory_ / local_mark_file, ignored);
+  if (::rmdir(directory_.c_str()) < 0 || made.empty()) return;
+  // The user may have moved the cluster to other parents.
+  const auto is_made = [&made](const std::string& path) {
+    return (path + "/").starts_with(made + "/");
+  };
+  auto parent = place.parent_path();
+  while (is_made(parent) && ::rmdir(parent.c_str()) == 0) parent = parent.parent_path();
+}
+
+Result<void> start_local_nodes(std::span<LocalNode> nodes, const std::string& program) {
+  for (auto& node : nodes) {
+    if (node.process) continue;
+    if (!node.config) return std::unexpected(node.config.error());
+    if (const auto checked = check_local_ports(*node.config); !checked) {
+      return fail(ErrorCode::refused, node.name() + " cannot start: " + checked.error().message);
+    }
+    auto process = LocalProcess::start(node.directory, program);
+    if (!process) return std::unexpected(process.error());
+    node.process = *std::move(process);
+  }
+  return {};
+}
+
+Result<void> end_local_nodes(std::span<LocalNode> nodes, int signal_number) {
+  for (const auto& node : nodes) {
+    if (!node.process) continue;
+    node.process->send(signal_number);
+    node.process->send(SIGCONT);  // a test may have paused the node with SIGSTOP
+  }
+  for (auto& node : nodes) {
+    if (node.process && !node.process->ends_within(local_stop_patience)) {
+      return fail(ErrorCode::unavailable, node.name() + " does not stop; see " +
+                                              (node.directory / local_log_file).string());
+    }
+    node.process.reset();
+  }
+  return {};
+}
+
+Result<void> kill_all_local_nodes(const std::filesystem::path& cluster) {
+  const auto processes = LocalProcess::find_all(cluster);
+  for (const LocalProcess& process : processes) process.send(SIGKILL);
+  for (const LocalProcess& process : processes) {
+    if (process.ends_within(local_stop_patience)) continue;
+    return fail(ErrorCode::unavailable,
+                "the node with the process id " + std::to_string(process.id()) + " does not stop");
+  }
+  return {};
+}
+
+}  // namespace coterie::admin_tool

@@ -1,0 +1,120 @@
+#include "tools/coterie/bulk/import.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "base/limits.h"
+
+namespace coterie::tool {
+namespace {
+
+client::Key key_of(const std::string& bucket, const FileRecord& record) {
+  return {.bucket = bucket, .partition_key = record.key, .sort_key = record.sort_key};
+}
+
+/// After this time, no owner begins a small write in doubt (client/core/write_attempts.cc).
+constexpr std::chrono::milliseconds write_in_doubt_time =
+    std::chrono::seconds(1) + 2 * limits::max_clock_skew;
+
+/// Returns true if nothing shows a write since the job's first attempt in doubt.
+bool is_key_unchanged(const RecordFlow::Job& job, const client::GetResult& found,
+                      const BulkOptions& options) {
+  if (job.before) return found.context == *job.before;
+  // A linearizable bucket has neither tombstones nor timestamps.
+  if (options.is_linearizable) return !found.is_found();
+  if (!found.is_found()) return found.context.is_empty();
+  const WallTime written(std::chrono::milliseconds(found.siblings.front().timestamp.wall_ms()));
+  return written + limits::max_clock_skew < job.began;
+}
+
+/// Returns true if a write in doubt may be repeated. Otherwise the job has ended.
+bool may_repeat_import(RecordFlow& flow, RecordFlow::Job& job, const client::GetResult& found,
+                       const BulkOptions& options, const RecordCalls& calls) {
+  const bool has_own = std::ranges::any_of(found.siblings, [&job](const client::Sibling& each) {
+    return each.type == job.value.type && each.value == job.value.value;
+  });
+  const bool is_harmless = options.keeps_siblings || is_key_unchanged(job, found, options);
+  if (!has_own) {
+    if (is_harmless) return true;
+    flow.failed(job, {.code = ErrorCode::refused,
+                      .message = "it may have changed while the outcome of its import was unknown; "
+                                 "the change stays"});
+    return false;
+  }
+  // A linearizable bucket checks the context of the repetition. Older nodes would store the value
+  // twice.
+  if ((is_harmless || options.is_linearizable) && calls.replaces_in_doubt()) return true;
+  flow.good(job, found.siblings.size());
+  return false;
+}
+
+/// Makes the next attempt of the job's write report to the flow.
+void report_to_flow(RecordFlow& flow, RecordFlow::Job& job, const BulkOptions& options,
+                    const RecordCalls& calls) {
+  job.write.goes_on = [&flow, &job, &options, &calls](const client::GetResult& found) {
+    if (!job.write.is_in_doubt) {
+      job.before = found.context;
+    } else if (!may_repeat_import(flow, job, found, options, calls)) {
+      return false;
+    }
+    return !flow.end_if_expired(job);
+  };
+  job.write.done = [&flow, &job, &options](Result<client::PutResult> result) {
+    if (result) return flow.good(job, result->siblings);
+    Error& error = result.error();
+    if (job.write.is_in_doubt && !options.keeps_siblings) {
+      // Each repetition follows a new read at once, so that no wait lies between the two.
+      job.write.context.reset();
+      if (client::in_doubt(error))
+        error.retry_after_ms = static_cast<std::uint32_t>(write_in_doubt_time.count());
+    }
+    // In a linearizable bucket, the write in doubt may take effect after the read.
+    if (job.write.is_in_doubt && error.code == ErrorCode::condition_failed) {
+      error.code = ErrorCode::unavailable;
+    }
+    flow.failed(job, error);
+  };
+}
+
+}  // namespace
+
+RecordFlow import_flow(BulkOptions options, RecordCalls& calls, RecordFlow::Source source,
+                       const Clock& clock) {
+  // The last record of a key must win. Without `overwrite`, a merging bucket keeps the first.
+  options.flow.keeps_order = options.overwrite || calls.is_merging(options.bucket);
+  RecordWriter writer(calls, clock);
+  const auto perform = [options, &calls, &clock, writer](RecordFlow& flow,
+                                                         RecordFlow::Job& job) mutable {
+    if (job.failures == 0) {
+      job.value = {.value = std::move(job.record.value),
+                   .expires_ms = job.record.expires_ms,
+                   .type = job.record.type};
+      job.write = {key_of(options.bucket, job.record), {&job.value, 1}, options.overwrite};
+    }
+    if (!job.write.is_in_doubt) {
+      job.began = std::chrono::floor<WallTime::duration>(clock.wall_now() + options.clock_offset);
+    }
+    report_to_flow(flow, job, options, calls);
+    writer.attempt(job.write);
+  };
+  return {options.flow, {.source = std::move(source), .perform = perform, .clock = clock}};
+}
+
+RecordFlow compare_flow(const BulkOptions& options, RecordCalls& calls, RecordFlow::Source source,
+                        const Clock& clock) {
+  const auto perform = [bucket = options.bucket, &calls](RecordFlow& flow, RecordFlow::Job& job) {
+    calls.get(key_of(bucket, job.record), false, [&flow, &job](Result<client::GetResult> found) {
+      if (!found) return flow.failed(job, found.error());
+      if (!found->is_found()) return flow.different(job, &Tally::missing, "missing");
+      const auto is_equal = [&job](const auto& each) {
+        return each.type == job.record.type && each.value == job.record.value;
+      };
+      if (std::ranges::all_of(found->siblings, is_equal)) return flow.good(job);
+      flow.different(job, &Tally::different, "different");
+    });
+  };
+  return {options.flow, {.source = std::move(source), .perform = perform, .clock = clock}};
+}
+
+}  // namespace coterie::tool

@@ -1,0 +1,481 @@
+#include "tools/coterie/files/record_file.h"
+
+#include <algorithm>
+#include <array>
+#include <iterator>
+#include <string_view>
+#include <utility>
+
+#include "base/limits.h"
+#include "base/text/text.h"
+#include "base/utf8.h"
+#include "tools/coterie/files/columns.h"
+#include "tools/coterie/files/csv_rows.h"
+#include "tools/coterie/files/json_objects.h"
+#include "tools/coterie/files/json_record.h"
+#include "tools/coterie/files/title_line.h"
+#include "tools/coterie/files/tsv_reading.h"
+#include "tools/coterie/files/tsv_rows.h"
+
+namespace coterie::tool {
+namespace {
+
+constexpr std::size_t problems_shown = 10;
+// When a file is refused, we check whether it starts with a title of up to `title_lines_most`
+// lines. If most of the next `records_after_title` records are good, the message suggests --skip.
+constexpr std::uint64_t title_lines_most = 20;
+constexpr std::uint64_t records_after_title = 100;
+
+/// Guesses the format from the file extension, ignoring a final ".gz".
+std::optional<Format> format_of(std::string path) {
+  path = lower_case(path);
+  if (path.ends_with(".gz")) path.resize(path.size() - 3);
+  constexpr std::array<std::pair<std::string_view, Format>, 6> endings = {{
+      {".jsonl", Format::json_lines},
+      {".ndjson", Format::json_lines},
+      {".json", Format::json_lines},
+      {".csv", Format::csv},
+      {".tsv", Format::tsv},
+      {".tab", Format::tsv},
+  }};
+  const auto found = std::ranges::find_if(
+      endings, [&](const auto& ending) { return path.ends_with(ending.first); });
+  return found == endings.end() ? std::nullopt : std::optional(found->second);
+}
+
+/// Returns the first non-blank line, or an empty string if there is none.
+std::string_view first_line(std::string_view head) {
+  const std::size_t begin = head.find_first_not_of(" \t\r\n");
+  if (begin == std::string_view::npos) return {};
+  const std::size_t end = std::min(head.find_first_of("\r\n", begin), head.size());
+  return head.substr(0, end).substr(head.find_last_of("\r\n", begin) + 1);
+}
+
+bool has_csv_separator(std::string_view line) {
+  return line.find_first_of(",;|") != std::string_view::npos;
+}
+
+/// Guesses the format from the first line. A line that contains a tab is treated as TSV.
+Format format_of_line(std::string_view line) {
+  if (line.empty() || line.contains('\t')) return Format::tsv;
+  const char begin = line[line.find_first_not_of(' ')];
+  if (begin == '{' || begin == '[') return Format::json_lines;
+  return has_csv_separator(line) ? Format::csv : Format::tsv;
+}
+
+/// Returns true if the first tab of a line belongs to a field of CSV: it pads the field, or stands
+/// inside its quotation marks.
+bool has_tab_in_csv_field(std::string_view line) {
+  const std::size_t tab = line.find('\t');
+  if (tab == std::string_view::npos || tab == 0) return false;
+  const std::string_view before = line.substr(0, tab);
+  const bool is_last = line.find_first_not_of(" \t", tab) == std::string_view::npos;
+  if (is_last || has_csv_separator(line.substr(tab - 1, 3))) return true;
+  if (std::ranges::count(before, '"') % 2 == 0) return false;
+  const std::size_t quote = before.rfind('"');
+  return quote == 0 || has_csv_separator(before.substr(quote - 1, 1));
+}
+
+/// Returns true if a text would pass for literal TSV only by chance. Such a reading would store
+/// whole rows of CSV as keys, or a whole file whose lines end with CR as one record.
+bool defies_literal_reading(std::string_view head, Format format) {
+  const bool is_csv = format == Format::csv;
+  if (line_end_of(head) == '\r') {
+    return is_csv || head.ends_with('\r') || head.substr(head.find('\r')).contains('\t');
+  }
+  return is_csv && has_tab_in_csv_field(first_line(head));
+}
+
+std::string problem_of(const FileRecord& record) {
+  if (record.key.empty()) return "its key is empty";
+  const std::size_t key_bytes = record.key.size() + record.sort_key.size();
+  if (key_bytes > limits::key_bytes) {
+    return "its key has " + std::to_string(key_bytes) + " bytes; at most " +
+           std::to_string(limits::key_bytes) + " are allowed, and " +
+           std::to_string(limits::register_key_bytes) + " in a linearizable partition key";
+  }
+  if (record.value.size() > limits::value_bytes_most) {
+    return "its value has " + std::to_string(record.value.size()) + " bytes; the usual limit is " +
+           std::to_string(limits::value_bytes_default) + ", and no setting allows more than " +
+           std::to_string(limits::value_bytes_most);
+  }
+  return {};
+}
+
+void take(Result<FileRecord> record, RecordFile::Entry& entry) {
+  if (record) {
+    entry.record = std::move(*record);
+    entry.problem = entry.record.stored.empty() ? problem_of(entry.record) : "";
+  } else {
+    entry.problem = std::move(record.error().message);
+  }
+}
+
+class TableReader final : public RecordFile::Reader {
+ public:
+  TableReader(std::unique_ptr<Rows> rows, Columns columns)
+      : rows_(std::move(rows)), columns_(std::move(columns)) {}
+  Result<bool> next(RecordFile::Entry& entry) override {
+    auto got = rows_->next(row_);
+    if (!got || !*got) return got;
+    entry.line = row_.line;
+    entry.problem = row_.problem;
+    if (entry.problem.empty()) take(columns_.record(row_), entry);
+    return true;
+  }
+
+ private:
+  std::unique_ptr<Rows> rows_;
+  Columns columns_;
+  Row row_;
+};
+
+class ObjectReader final : public RecordFile::Reader {
+ public:
+  ObjectReader(Text& text, const FileChoice& choice) : objects_(text), choice_(choice) {}
+  Result<bool> next(RecordFile::Entry& entry) override {
+    const auto object = objects_.next();
+    if (!object) return std::unexpected(object.error());
+    if (!*object) return false;
+    entry.line = (*object)->line;
+    take(record_of_object((*object)->text, choice_), entry);
+    return true;
+  }
+
+ private:
+  JsonObjects objects_;
+  FileChoice choice_;
+};
+
+/// Reads one JSON object from each line, so that a broken object does not spoil the next ones.
+class JsonLineReader final : public RecordFile::Reader {
+ public:
+  JsonLineReader(Text& text, const FileChoice& choice) : lines_(text), choice_(choice) {}
+  Result<bool> next(RecordFile::Entry& entry) override {
+    for (;;) {
+      const auto line = lines_.next();
+      if (!line) return std::unexpected(line.error());
+      if (!*line) return false;
+      const std::string_view text = bare_line((*line)->text);
+      const std::size_t begin = text.find_first_not_of(" \t");
+      if (begin == std::string_view::npos) continue;
+      entry.line = (*line)->number;
+      entry.problem = "it is not a JSON object";
+      if (text[begin] == '{') take(record_of_object(text, choice_), entry);
+      return true;
+    }
+  }
+
+ private:
+  Lines lines_;
+  FileChoice choice_;
+};
+
+/// Replaces each line of Redis data with the records that hold it.
+class RedisReader final : public RecordFile::Reader {
+ public:
+  RedisReader(std::unique_ptr<Reader> lines, std::shared_ptr<CollectionIds> ids)
+      : lines_(std::move(lines)), ids_(std::move(ids)) {}
+  Result<bool> next(RecordFile::Entry& entry) override {
+    if (taken_ == records_.size()) {
+      auto got = lines_->next(entry);
+      if (!got || !*got || !entry.problem.empty() || entry.record.stored.empty()) return got;
+      auto records = stored_records_of(entry.record);
+      if (!records) {
+        entry.problem = std::move(records.error().message);
+        return true;
+      }
+      if (!ids_->add(*records)) {
+        entry.problem = "an earlier key has the same id; import each export by itself";
+        return true;
+      }
+      records_ = *std::move(records);
+      line_ = entry.line;
+      // The elements of a collection share one head.
+      const FileRecord& head = records_.front();
+      taken_ = records_.size() > 1 && std::exchange(head_, head) == head ? 1 : 0;
+    }
+    entry.line = line_;
+    take(std::move(records_[taken_++]), entry);
+    return true;
+  }
+
+ private:
+  std::unique_ptr<Reader> lines_;
+  std::shared_ptr<CollectionIds> ids_;
+  std::vector<FileRecord> records_;  // of the last line with Redis data
+  std::size_t taken_ = 0;
+  std::uint64_t line_ = 0;
+  FileRecord head_;  // of the last collection
+};
+
+/// Reads some of the rows below `first`.
+bool has_title(const Row& first, Rows& table) {
+  constexpr std::size_t rows_compared = 10;
+  std::vector<Row> below;
+  for (Row row; below.size() < rows_compared && table.next(row).value_or(false);) {
+    below.push_back(row);
+  }
+  return looks_like_title(first, below);
+}
+
+std::string first_lines(std::uint64_t count) {
+  return count == 1 ? "the first line" : "the first " + std::to_string(count) + " lines";
+}
+
+}  // namespace
+
+RecordFile::RecordFile(FileChoice choice, Text text)
+    : choice_(std::move(choice)), text_(std::make_unique<Text>(std::move(text))) {}
+RecordFile::RecordFile(RecordFile&& other) noexcept = default;
+RecordFile& RecordFile::operator=(RecordFile&& other) noexcept = default;
+RecordFile::~RecordFile() = default;
+
+Result<RecordFile> RecordFile::open(FileChoice choice, ByteSource source) {
+  auto text = Text::open(std::move(source), choice.encoding);
+  if (!text) return std::unexpected(text.error());
+  RecordFile out(std::move(choice), std::move(*text));
+  Reading& reading = out.reading_ = out.choose_reading();
+  const std::string advice = reading.is_flawless() ? "" : out.title_advice(reading);
+  if (reading.refusal) {
+    return fail(reading.refusal->code,
+                reading.refusal->message + (advice.empty() ? "" : ". " + advice));
+  }
+  if (!advice.empty()) reading.problems.first.push_back(advice);
+  const std::string& name = out.text_->name();
+  if (out.choice_.encoding.empty() && !out.text_->encoding().empty() && !out.text_->has_mark()) {
+    reading.notes.push_back(name + " is read as " + out.text_->encoding() +
+                            "; --encoding names another encoding");
+  }
+  if (reading.good + reading.problems.count == 0) reading.notes.push_back(name + " has no records");
+  auto reader = out.start(reading);
+  if (!reader) return std::unexpected(reader.error());
+  out.reader_ = *std::move(reader);
+  out.bad_left_ = reading.problems.count;
+  if (!out.choice_.title_lines && reading.title_lines > 0) {
+    reading.notes.push_back(name + ": --skip leaves out " + first_lines(reading.title_lines));
+    return out;
+  }
+  for (; out.skipped_ < std::min(out.choice_.skip, reading.good); ++out.skipped_) {
+    if (const auto record = out.next(); !record) return std::unexpected(record.error());
+  }
+  if (out.last_line_ > out.skipped_) {
+    reading.notes.push_back(name + ": --skip counts records, and leaves out those up to line " +
+                            std::to_string(out.last_line_) + "; --skip-lines counts lines");
+  }
+  return out;
+}
+
+RecordFile::Reading RecordFile::choose_reading() {
+  Reading whole = read_after(choice_.title_lines.value_or(0));
+  if (whole.is_flawless() || choice_.title_lines || choice_.skip == 0) return whole;
+  // Most rows fit the first line, so it is the header and no title. If `skip` left it out, a record
+  // would take its place.
+  if (whole.has_header && whole.good > whole.problems.count) return whole;
+  // A file that cannot be read has no records to count, so `skip` can only mean lines.
+  Reading rest = read_after(choice_.skip);
+  if (rest.is_flawless() && rest.good == 0) return whole;
+  return rest;
+}
+
+/// Reads the file as its name and its contents suggest. If that fails, tries to take its lines
+/// literally, because scripts rely on every file of valid lines being accepted.
+RecordFile::Reading RecordFile::read_after(std::uint64_t title_lines) {
+  Reading usual{.title_lines = title_lines};
+  auto done = find_format(usual);
+  if (done) done = check(usual);
+  if (!done) usual.refusal = done.error();
+  if (usual.is_flawless() || !may_read_literally(usual)) return usual;
+  Reading literal{.title_lines = title_lines,
+                  .is_literal = true,
+                  .format = usual.format == Format::csv ? Format::tsv : usual.format};
+  const bool seems_csv = usual.format == Format::csv && usual.shape.separator != '\t';
+  if (seems_csv) {
+    literal.notes.push_back(text_->name() +
+                            " is read as TSV, with tabs between its fields. --format tsv confirms "
+                            "that, and --separator reads it as CSV");
+  }
+  if (!check(literal) || literal.good == 0) return usual;
+  if (literal.is_flawless()) return literal;
+  const bool is_better = (usual.refusal || literal.good > usual.good) &&
+                         (!seems_csv || literal.good > literal.problems.count);
+  if (is_better && choice_.skips_bad_lines) return literal;
+  return usual;
+}
+
+bool RecordFile::may_read_literally(const Reading& usual) const {
+  if (usual.format == Format::json_lines) return choice_.has_escapes != true;
+  // These options say that the file is no export, and each doubt about it needs an answer.
+  const bool is_described = choice_.format == Format::csv || choice_.separator != '\0' ||
+                            choice_.has_escapes || choice_.has_header || choice_.has_columns();
+  return !is_described && !usual.defies_literal && choice_.encoding.empty() &&
+         (text_->encoding().empty() || text_->encoding() == "UTF-8");
+}
+
+/// Suggests --skip if the first lines seem to be a title. Otherwise returns an empty string.
+std::string RecordFile::title_advice(const Reading& failed) {
+  const bool begins_well = begins_well_after(failed.title_lines, 1);
+  for (std::uint64_t more = 1; more <= title_lines_most; ++more) {
+    // A title may look like a record, but the rows below it then have another number of fields.
+    const bool rest_is_bad = !failed.refusal && failed.good <= more && failed.problems.count > more;
+    const std::uint64_t lines = failed.title_lines + more;
+    if ((begins_well && !rest_is_bad) || !begins_well_after(lines, records_after_title)) continue;
+    return "To leave out " + first_lines(lines) + " as a title, use " +
+           (choice_.title_lines ? "--skip-lines " : "--skip ") + std::to_string(lines);
+  }
+  return {};
+}
+
+bool RecordFile::begins_well_after(std::uint64_t title_lines, std::uint64_t entries) {
+  Reading reading{.title_lines = title_lines, .has_escapes = false};
+  if (!find_format(reading)) return false;
+  const auto reader = start(reading);
+  if (!reader) return false;
+  std::uint64_t good = 0;
+  std::uint64_t bad = 0;
+  for (Entry entry; good + bad < entries;) {
+    const auto got = (*reader)->next(entry);
+    if (!got || !*got) break;
+    if (good == 0 && !entry.problem.empty()) return false;
+    ++(entry.problem.empty() ? good : bad);
+  }
+  return good > bad;
+}
+
+Result<void> RecordFile::find_format(Reading& reading) {
+  text_->rewind(reading.title_lines);
+  const auto read = text_->read();
+  if (!read) return std::unexpected(read.error());
+  const std::string head(*read);
+  const auto by_name = choice_.separator == '\0' ? format_of(choice_.path) : Format::csv;
+  Format& format = reading.format = choice_.format.value_or(by_name.value_or(Format::tsv));
+  const bool is_declared = choice_.format || choice_.separator != '\0';
+  const std::string_view line = first_line(head);
+  if (!choice_.format && format == Format::tsv) format = format_of_line(line);
+  // A file may be named .csv although tabs separate its fields. For example, `coterie export` may
+  // have written it.
+  const bool has_tabs = line.contains('\t') && !has_csv_separator(line);
+  if (!is_declared && format == Format::csv && has_tabs) format = Format::tsv;
+  reading.defies_literal = defies_literal_reading(head, format);
+  if (format == Format::csv) {
+    const auto rest = text_->read();
+    if (!rest) return std::unexpected(rest.error());
+    const auto shape = find_shape(text_->name(), head, rest->empty(), choice_.separator);
+    if (!shape) return std::unexpected(shape.error());
+    reading.shape = *shape;
+    if (!is_declared && shape->separator == '\t') format = Format::tsv;
+    if (format == Format::csv && shape->has_blanks) {
+      reading.notes.push_back(
+          text_->name() +
+          ": blanks around fields are removed, because a blank follows each separator. To "
+          "keep the blanks of a field, put it in quotation marks");
+    }
+  }
+  if (format == Format::tsv || choice_.has_escapes != true) return {};
+  return fail(ErrorCode::invalid_argument,
+              "--escapes yes is for TSV only, and " + text_->name() + " is read as " +
+                  (format == Format::csv ? "CSV" : "JSON") + "; --format tsv reads it as TSV");
+}
+
+/// Reads all records, and counts the good and the bad ones.
+Result<void> RecordFile::check(Reading& reading) {
+  if (reading.format == Format::tsv) {
+    if (auto good = read_tsv(reading); !good) return good;
+  }
+  const auto reader = start(reading);
+  if (!reader) return std::unexpected(reader.error());
+  for (Entry entry;;) {
+    const auto got = (*reader)->next(entry);
+    if (!got) return std::unexpected(got.error());
+    if (!*got) return {};
+    if (entry.problem.empty()) {
+      ++reading.good;
+      reading.has_plain_keys = reading.has_plain_keys || entry.record.sort_key.empty();
+      reading.has_typed_values |= entry.record.type != client::ValueType::text;
+    } else if (++reading.problems.count <= problems_shown) {
+      reading.problems.first.push_back(text_->name() + ", line " + std::to_string(entry.line) +
+                                       ": " + entry.problem);
+    }
+  }
+}
+
+Result<void> RecordFile::read_tsv(Reading& reading) {
+  text_->rewind(reading.title_lines);
+  auto how =
+      read_tsv_how(*text_, {.has_escapes = choice_.has_escapes,
+                            .is_declared = choice_.format.has_value(),
+                            .has_columns = choice_.has_columns() || choice_.has_header == true,
+                            .is_literal = reading.is_literal});
+  if (!how) return std::unexpected(how.error());
+  reading.has_escapes = how->has_escapes;
+  std::ranges::move(how->notes, std::back_inserter(reading.notes));
+  if (how->has_quotes) {
+    reading.format = Format::csv;
+    reading.shape = {.separator = '\t'};
+  }
+  return {};
+}
+
+/// Goes back to the beginning of the file and makes a reader for it.
+Result<std::unique_ptr<RecordFile::Reader>> RecordFile::start(Reading& reading) {
+  auto lines = start_format(reading);
+  if (!lines) return lines;
+  return std::make_unique<RedisReader>(*std::move(lines), reading.collections);
+}
+
+Result<std::unique_ptr<RecordFile::Reader>> RecordFile::start_format(Reading& reading) {
+  text_->rewind(reading.title_lines);
+  if (reading.format == Format::json_lines) {
+    if (reading.is_literal) return std::make_unique<JsonLineReader>(*text_, choice_);
+    return std::make_unique<ObjectReader>(*text_, choice_);
+  }
+  const auto rows = [&]() -> std::unique_ptr<Rows> {
+    if (reading.format == Format::csv) {
+      return std::make_unique<CsvRows>(*text_, reading.shape, choice_.skips_bad_lines);
+    }
+    return std::make_unique<TsvRows>(Lines(*text_, reading.is_literal), reading.has_escapes);
+  };
+  Row first;
+  auto table = rows();
+  auto got = table->next(first);
+  // A row that is not CSV cannot say how many columns there are.
+  const bool is_first_bad = reading.format == Format::csv && !first.problem.empty();
+  while (is_first_bad && got && *got && !first.problem.empty()) got = table->next(first);
+  if (!got) return std::unexpected(got.error());
+  auto columns = *got ? Columns::choose(choice_, reading.format, first) : Columns();
+  if (!columns) {
+    return fail(ErrorCode::invalid_argument, text_->name() + ": " + columns.error().message);
+  }
+  if (is_first_bad && columns->has_header()) {
+    return fail(ErrorCode::invalid_argument, text_->name() + ": its header is not valid CSV");
+  }
+  const auto add_note = [&](const std::string& text) {
+    const std::string note = text_->name() + ": " + text;
+    if (std::ranges::count(reading.notes, note) == 0) reading.notes.push_back(note);
+  };
+  if (!columns->note().empty()) add_note(columns->note());
+  reading.has_header = columns->has_header();
+  // Without chosen columns, the note of a CSV file is about its first line already.
+  const bool is_in_doubt = !reading.has_header && !choice_.has_header && choice_.skip == 0 &&
+                           (reading.format == Format::tsv || columns->note().empty());
+  if (is_in_doubt && has_title(first, *table)) add_note(title_warning);
+  if (!reading.has_header) {
+    text_->rewind(reading.title_lines);
+    table = rows();
+  }
+  return std::make_unique<TableReader>(std::move(table), std::move(*columns));
+}
+
+Result<std::optional<FileRecord>> RecordFile::next() {
+  for (Entry entry;; --bad_left_) {
+    const auto got = reader_->next(entry);
+    if (got && !*got) return std::nullopt;
+    last_line_ = entry.line;
+    if (got && entry.problem.empty()) return std::move(entry.record);
+    if (got && bad_left_ > 0) continue;
+    return fail(ErrorCode::io, text_->name() + " has changed while the command read it: " +
+                                   (got ? entry.problem : got.error().message));
+  }
+}
+
+}  // namespace coterie::tool

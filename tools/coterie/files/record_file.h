@@ -1,0 +1,113 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/error.h"
+#include "tools/coterie/files/byte_source.h"
+#include "tools/coterie/files/choice.h"
+#include "tools/coterie/files/csv_shape.h"
+#include "tools/coterie/files/redis_lines.h"
+#include "tools/coterie/files/text.h"
+
+namespace coterie::tool {
+
+/// Describes which records of a file cannot be read.
+struct Problems {
+  std::uint64_t count = 0;
+  std::vector<std::string> first;  // error messages for the first few unreadable records
+};
+
+/// Reads records from a file.
+class RecordFile {
+ public:
+  /// Detects the format of a file, and checks all its records. Look at problems() before using any
+  /// record. Errors: `io`, or `invalid_argument` if the file is rejected (the message says why and
+  /// suggests an option).
+  [[nodiscard]] static Result<RecordFile> open(FileChoice choice, ByteSource source);
+  RecordFile(RecordFile&& other) noexcept;
+  RecordFile& operator=(RecordFile&& other) noexcept;
+  ~RecordFile();
+
+  /// Returns the next good record, or nullopt at the end. Error: `io` if the file has changed since
+  /// open().
+  [[nodiscard]] Result<std::optional<FileRecord>> next();
+
+  [[nodiscard]] const Problems& problems() const { return reading_.problems; }
+  /// Returns the number of good records in the file, including the skipped ones.
+  [[nodiscard]] std::uint64_t total() const { return reading_.good; }
+  /// Returns the number of good records at the beginning of the file that next() leaves out.
+  [[nodiscard]] std::uint64_t skipped() const { return skipped_; }
+  [[nodiscard]] std::uint64_t title_lines() const { return reading_.title_lines; }
+  /// Returns true if a record has no sort key. All records of Redis data have one.
+  [[nodiscard]] bool has_plain_keys() const { return reading_.has_plain_keys; }
+  /// Returns true if a record is a counter, a set or a map.
+  [[nodiscard]] bool has_typed_values() const { return reading_.has_typed_values; }
+  /// Returns the Redis lists, sets, hashes, sorted sets and streams of the file.
+  [[nodiscard]] const CollectionIds& collections() const { return *reading_.collections; }
+  /// Returns notes that tell the user where the file is ambiguous and could be parsed differently.
+  [[nodiscard]] const std::vector<std::string>& notes() const { return reading_.notes; }
+
+  struct Entry {
+    FileRecord record;
+    std::uint64_t line = 0;
+    std::string problem;  // why the entry cannot be used; empty if `record` is valid
+  };
+  /// The interface of a parser for one file format.
+  class Reader {
+   public:
+    virtual ~Reader() = default;
+    /// Reads the next entry. Returns false at the end. After an error, nothing more can be read.
+    [[nodiscard]] virtual Result<bool> next(Entry& entry) = 0;
+  };
+
+ private:
+  /// One way to read the file, and what comes out of it.
+  struct Reading {
+    std::uint64_t title_lines = 0;
+    /// If true, each line is one record in a format of `coterie export`, and nothing is guessed.
+    bool is_literal = false;
+    /// If true, the beginning of the file shows that a literal reading would be wrong.
+    bool defies_literal = false;
+    Format format = Format::tsv;
+    CsvShape shape{};
+    bool has_escapes = true;
+    bool has_header = false;
+    bool has_plain_keys = false;
+    bool has_typed_values = false;
+    std::shared_ptr<CollectionIds> collections = std::make_shared<CollectionIds>();
+    std::vector<std::string> notes{};
+    std::optional<Error> refusal{};
+    Problems problems{};
+    std::uint64_t good = 0;
+
+    [[nodiscard]] bool is_flawless() const { return !refusal && problems.count == 0; }
+  };
+
+  RecordFile(FileChoice choice, Text text);
+  Reading choose_reading();
+  Reading read_after(std::uint64_t title_lines);
+  [[nodiscard]] bool may_read_literally(const Reading& usual) const;
+  std::string title_advice(const Reading& failed);
+  bool begins_well_after(std::uint64_t title_lines, std::uint64_t entries);
+  Result<void> find_format(Reading& reading);
+  Result<void> check(Reading& reading);
+  Result<void> read_tsv(Reading& reading);
+  Result<std::unique_ptr<Reader>> start(Reading& reading);
+  Result<std::unique_ptr<Reader>> start_format(Reading& reading);
+
+  FileChoice choice_;
+  // The source of the file's text. It is on the heap, so that the parsers' references to it stay
+  // valid when a RecordFile is moved.
+  std::unique_ptr<Text> text_;
+  Reading reading_;
+  std::unique_ptr<Reader> reader_;
+  std::uint64_t skipped_ = 0;
+  std::uint64_t last_line_ = 0;  // the line of the record that next() has returned last
+  std::uint64_t bad_left_ = 0;   // the known bad records that next() has not passed yet
+};
+
+}  // namespace coterie::tool

@@ -1,0 +1,54 @@
+// The command `delete` with --all, --from, --to or --prefix.
+
+#include <cstdint>
+#include <cstdio>
+#include <string>
+#include <utility>
+
+#include "tools/coterie/commands.h"
+#include "tools/coterie/files/json.h"
+#include "tools/coterie/output.h"
+
+namespace coterie::tool {
+namespace {
+
+/// Sends requests until the range is empty. `deleted` counts the records, also if a request fails.
+Result<void> remove_until_done(const Arguments& arguments, client::Client& client,
+                               const Interruption& interruption, std::uint64_t& deleted) {
+  const client::RemoveRangeOptions options{
+      .r = arguments.r, .w = arguments.w, .sloppy = arguments.sloppy, .raw = arguments.is_raw};
+  for (client::Range range = range_of(arguments); interruption.signal() == 0;) {
+    auto step = client.remove_range(range, options);
+    if (!step && wait_out_rate_limit(step.error(), {interruption, true, 0})) continue;
+    if (!step) return std::unexpected(step.error());
+    deleted += step->removed;
+    if (step->is_done) return {};
+    range.sort_key_from = std::move(step->next_sort_key);
+  }
+  return fail(ErrorCode::unavailable, "interrupted");
+}
+
+}  // namespace
+
+Exit run_remove_range(const Arguments& arguments, client::Client& client) {
+  const Interruption interruption;
+  std::uint64_t deleted = 0;
+  const auto outcome = remove_until_done(arguments, client, interruption, deleted);
+  if (!outcome) tell(outcome.error().message);
+  if (!outcome && deleted > 0) {
+    tell("at least " + grouped(deleted) + (deleted == 1 ? " record is" : " records are") +
+         " deleted already. Repeat the command to delete the rest");
+  }
+  if (arguments.json) {
+    std::puts(removal_to_json({arguments.bucket, arguments.key}, deleted, outcome).c_str());
+  } else if (outcome) {
+    std::puts(std::to_string(deleted).c_str());
+  }
+  if (interruption.signal() != 0) {
+    std::fflush(stdout);
+    Interruption::end_by(interruption.signal());
+  }
+  return outcome ? Exit::success : exit_of(outcome.error());
+}
+
+}  // namespace coterie::tool

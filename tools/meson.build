@@ -1,0 +1,4 @@
+subdir('backup')
+subdir('cli')
+subdir('coterie')
+subdir('cluster_admin')
