@@ -15,7 +15,7 @@ COPY . .
 RUN eval "$(DEB_BUILD_MAINT_OPTIONS=hardening=+all DEB_CXXFLAGS_MAINT_STRIP='-g -O2' \
       dpkg-buildflags --export=sh)" \
  && meson setup /build --buildtype=release -Dwerror=false -Djemalloc=enabled -Dcharts=enabled \
- && ninja -C /build node/admin/console/uPlot.js
+ && ninja -C /build node/ports/admin/console/uPlot.js
 
 FROM sources AS build
 # More compilers at once need more memory.

@@ -101,7 +101,7 @@ inline constexpr std::size_t redis_script_memory_bytes = 64U << 20;
 /// The maximum size of a script's reply.
 inline constexpr std::size_t redis_script_answer_bytes = 16U << 20;
 /// The maximum total number of interpreter steps for the scripts in one request
-/// (node/redis/lua/sandbox.h).
+/// (node/ports/redis/lua/sandbox.h).
 inline constexpr std::size_t redis_script_steps = 20'000'000;
 /// A script has used at least one step for each such span of processor time. This catches the work
 /// that has no price in steps, such as a command on a large string.

@@ -14,7 +14,7 @@ node_lib = static_library('coterie_node',
   'common/account_modes.cc', 'common/at_rest.cc',
   'common/cgroup.cc', 'common/memory_brake.cc', 'common/memory_plan.cc',
   'feed/changed_records.cc', 'feed/key_journal.cc', 'feed/note_format.cc', 'feed/note_logs.cc',
-  'native/client_epochs.cc', 'native/native_protocol.cc', 'native/range_removals.cc',
+  'ports/native/client_epochs.cc', 'ports/native/native_protocol.cc', 'ports/native/range_removals.cc',
   'peers/bundles.cc', 'peers/relays.cc', 'shard/relay_requests.cc', 'shard/unconfirmed_changes.cc',
   'peers/paces.cc', 'peers/shard_calls.cc', 'shard/missed_changes.cc',
   'peers/connections.cc', 'peers/packing_transport.cc', 'peers/peer_calls.cc', 'peers/peer_links.cc',
@@ -94,9 +94,9 @@ control_lib = static_library('coterie_control',
   dependencies: [node_dependencies, tomlplusplus, nlohmann_json, spdlog, threads, packing, version])
 node = declare_dependency(link_with: [node_lib, queries_lib, control_lib], include_directories: root, dependencies: node_dependencies)
 subdir('accounts')
-subdir('redis')
+subdir('ports/redis')
 subdir('eviction')
-subdir('http')
-subdir('rest')
-subdir('s3')
-subdir('admin')
+subdir('ports/http')
+subdir('ports/rest')
+subdir('ports/s3')
+subdir('ports/admin')

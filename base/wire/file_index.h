@@ -6,7 +6,7 @@
 
 #include "base/codec.h"
 
-/// The keys and calls of the file store's index that are also known outside node/s3.
+/// The keys and calls of the file store's index that are also known outside node/ports/s3.
 namespace coterie {
 
 /// The partition key of the *catalog*: the register that lists the S3 buckets. Each other register

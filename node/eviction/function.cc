@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/codec.h"
-#include "node/redis/formats/keyspace.h"
+#include "node/ports/redis/formats/keyspace.h"
 #include "redis_formats/records.h"
 
 namespace coterie::eviction {

@@ -13,7 +13,7 @@
 #include "base/wire/file_index.h"
 #include "node/accounts/passwords.h"
 #include "node/common/alarm.h"
-#include "node/s3/index/calls.h"
+#include "node/ports/s3/index/calls.h"
 #include "node/shard/shard.h"
 #include "ring/file_store.h"
 

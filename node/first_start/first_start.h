@@ -6,8 +6,8 @@
 #include "base/log.h"
 #include "node/common/port.h"
 #include "node/config/config.h"
+#include "node/ports/s3/s3_port.h"
 #include "node/process/node_accounts.h"
-#include "node/s3/s3_port.h"
 
 namespace coterie::first_start {
 

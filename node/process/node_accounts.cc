@@ -15,7 +15,7 @@
 #include "node/common/secret_files.h"
 #include "node/config/first_start_rows.h"
 #include "node/config/settings.h"
-#include "node/native/native_guard.h"
+#include "node/ports/native/native_guard.h"
 #include "node/process/node.h"
 #include "node/process/private_files.h"
 #include "node/shard/shard.h"

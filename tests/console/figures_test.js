@@ -2,10 +2,10 @@
 
 import assert from "node:assert/strict";
 import test from "node:test";
-import {bytes, capitalized, milliseconds} from "../../node/admin/console/format.js";
-import {History, KINDS, percentile} from "../../node/admin/console/history.js";
-import {firstOpenRow, linesOf, rowOf, secondsOf} from "../../node/admin/console/result_lines.js";
-import {problemsOf} from "../../node/admin/console/verdict.js";
+import {bytes, capitalized, milliseconds} from "../../node/ports/admin/console/format.js";
+import {History, KINDS, percentile} from "../../node/ports/admin/console/history.js";
+import {firstOpenRow, linesOf, rowOf, secondsOf} from "../../node/ports/admin/console/result_lines.js";
+import {problemsOf} from "../../node/ports/admin/console/verdict.js";
 
 const report = (id, seconds, gets, more) => ({
   id, run: "first", uptime_ms: seconds * 1000, shards: 2, shards_answering: 2, documents: {},

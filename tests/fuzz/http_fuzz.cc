@@ -12,7 +12,7 @@
 
 #include "base/check.h"
 #include "base/limits.h"
-#include "node/admin/http/http_socket.h"
+#include "node/ports/admin/http/http_socket.h"
 
 namespace coterie::admin {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "base/text/base64.h"
-#include "node/admin/access.h"
+#include "node/ports/admin/access.h"
 #include "tests/unit/accounts/bench.h"
 #include "tests/unit/redis/server/rig.h"
 

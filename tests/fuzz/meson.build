@@ -8,10 +8,10 @@ wire_reencode = declare_dependency(
 # The linker then takes the first of two definitions.
 first_wins = ['-Wl,--allow-multiple-definition']
 http_counted = not get_option('fuzz') ? [] : declare_dependency(link_args: first_wins,
-  sources: files('../../node/config/host_rules.cc', '../../node/admin/http/http_server.cc'))
+  sources: files('../../node/config/host_rules.cc', '../../node/ports/admin/http/http_server.cc'))
 values_counted = not get_option('fuzz') ? [] : declare_dependency(link_args: first_wins,
-  sources: files('../../node/redis/formats/hyperloglog.cc', '../../node/redis/lua/message_pack.cc',
-    '../../node/redis/lua/structs.cc'))
+  sources: files('../../node/ports/redis/formats/hyperloglog.cc', '../../node/ports/redis/lua/message_pack.cc',
+    '../../node/ports/redis/lua/structs.cc'))
 notes_counted = declare_dependency(
   sources: files('../../node/feed/note_format.cc', '../../tools/coterie/collect/log_cursor.cc'))
 fuzz_targets = [

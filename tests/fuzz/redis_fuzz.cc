@@ -7,10 +7,10 @@
 
 #include "base/check.h"
 #include "node/feed/key_journal.h"
-#include "node/redis/formats/key_uses.h"
-#include "node/redis/formats/request.h"
-#include "node/redis/lua/catalog.h"
-#include "node/redis/server/reader.h"
+#include "node/ports/redis/formats/key_uses.h"
+#include "node/ports/redis/formats/request.h"
+#include "node/ports/redis/lua/catalog.h"
+#include "node/ports/redis/server/reader.h"
 
 using namespace coterie;
 

@@ -8,9 +8,9 @@
 
 #include "base/check.h"
 #include "base/redis_limits.h"
-#include "node/redis/formats/hyperloglog.h"
-#include "node/redis/lua/message_pack.h"
-#include "node/redis/lua/structs.h"
+#include "node/ports/redis/formats/hyperloglog.h"
+#include "node/ports/redis/lua/message_pack.h"
+#include "node/ports/redis/lua/structs.h"
 
 using namespace coterie;
 

@@ -8,12 +8,12 @@
 #include "base/text/base64.h"
 #include "base/text/text.h"
 #include "base/wire/merging.h"
-#include "node/rest/formats/answers.h"
-#include "node/rest/formats/json.h"
-#include "node/rest/formats/queries.h"
-#include "node/rest/formats/requests.h"
-#include "node/rest/formats/texts.h"
-#include "node/rest/formats/url.h"
+#include "node/ports/rest/formats/answers.h"
+#include "node/ports/rest/formats/json.h"
+#include "node/ports/rest/formats/queries.h"
+#include "node/ports/rest/formats/requests.h"
+#include "node/ports/rest/formats/texts.h"
+#include "node/ports/rest/formats/url.h"
 
 namespace coterie::rest {
 namespace {

@@ -7,14 +7,14 @@
 #include <optional>
 
 #include "base/check.h"
-#include "node/http/limits.h"
-#include "node/s3/formats/body.h"
-#include "node/s3/formats/form.h"
-#include "node/s3/formats/http.h"
-#include "node/s3/formats/signature.h"
-#include "node/s3/index/fields.h"
-#include "node/s3/rights/decision.h"
-#include "node/s3/rights/policy.h"
+#include "node/ports/http/limits.h"
+#include "node/ports/s3/formats/body.h"
+#include "node/ports/s3/formats/form.h"
+#include "node/ports/s3/formats/http.h"
+#include "node/ports/s3/formats/signature.h"
+#include "node/ports/s3/index/fields.h"
+#include "node/ports/s3/rights/decision.h"
+#include "node/ports/s3/rights/policy.h"
 
 namespace coterie::s3 {
 namespace {

@@ -39,9 +39,10 @@ def is_pure(path):
 
 
 def subject_of(path):
-    """Returns the top folder of a path. In node/, each folder is a subject of its own."""
+    """Returns the top folder of a path. Each folder of node/ and node/ports/ is a subject."""
     folders = path.split("/")[:-1]
-    return "/".join(folders[:2 if folders[:1] == ["node"] else 1])
+    depth = 3 if folders[:2] == ["node", "ports"] else 2 if folders[:1] == ["node"] else 1
+    return "/".join(folders[:depth])
 
 
 def our_includes(tree):
@@ -157,7 +158,7 @@ def own_header(path, tree):
     if ending != ".cc":
         return None
     name = re.sub(r"^tests/unit/", "", stem).removesuffix("_test")
-    for candidate in (stem, name, "base/" + name, "node/" + name):
+    for candidate in (stem, name, "base/" + name, "node/" + name, "node/ports/" + name):
         if candidate + ".h" in tree.by_path:
             return candidate + ".h"
     return None

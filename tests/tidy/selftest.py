@@ -48,8 +48,8 @@ BAD = {
         ("client/a.cc", '#include "storage/records/record.h"\n'),
         ("storage/counts/a.cc", '#include "redis_formats/records.h"\n'),
         ("node/coordinator/put.cc", '#include "storage/engine/log_store.h"\n'),
-        ("node/shard/shard.cc", '#include "node/redis/server/session.h"\n'),
-        ("node/native/a.cc", '#include "node/control/orders/planner.h"\n'),
+        ("node/shard/shard.cc", '#include "node/ports/redis/server/session.h"\n'),
+        ("node/ports/native/a.cc", '#include "node/control/orders/planner.h"\n'),
         ("node/process/node.cc", '#include "tests/sim/world.h"\n'),
     ],
     "core_names_no_front_end": [

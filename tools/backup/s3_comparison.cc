@@ -7,8 +7,8 @@
 #include "base/hash.h"
 #include "base/text/text.h"
 #include "base/wire/file_index.h"
-#include "node/s3/index/fields.h"
-#include "node/s3/index/records.h"
+#include "node/ports/s3/index/fields.h"
+#include "node/ports/s3/index/records.h"
 
 namespace coterie::backup {
 namespace {
@@ -203,7 +203,7 @@ struct S3Comparison::Compared {
   std::uint64_t opened_objects = 0;
   Bytes first_opened;
 
-  /// Does what the nodes do when they restore one bucket (node/s3/index/restore.cc).
+  /// Does what the nodes do when they restore one bucket (node/ports/s3/index/restore.cc).
   void keep_own_settings() {
     const s3::Features& ours = now.head.features;
     s3::Features& features = after.head.features;

@@ -14,7 +14,7 @@ from .requests import Request
 
 BatchResult = Record | Written | Changed | Error
 
-#: A node's limits for one body (node/rest/formats/limits.h), less the frame around the requests.
+#: A node's limits for one body (node/ports/rest/formats/limits.h), less the requests' frame.
 _REQUESTS_MOST = 1000
 _BYTES_MOST = (16 << 20) - len('{"requests":[]}')
 _VALUES_MOST = 250_000 - 2

@@ -31,7 +31,7 @@ Field = TypeVar("Field", bound=Data)
 Text = TypeVar("Text", bound=Data)
 T = TypeVar("T")
 
-#: The seconds that a node may work on one page (rest_page_time in node/rest/formats/limits.h).
+#: The seconds that a node may work on a page (rest_page_time in node/ports/rest/formats/limits.h).
 _PAGE_TIME = 1.0
 
 

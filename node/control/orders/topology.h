@@ -104,7 +104,7 @@ struct DropIndex {
 };
 
 /// Stores the Redis settings that a node has chosen for buckets without any. Nodes give this order
-/// by themselves (node/redis/server/adoption.h).
+/// by themselves (node/ports/redis/server/adoption.h).
 struct AdoptRedis {
   std::vector<redis::Choice> choices;
 };

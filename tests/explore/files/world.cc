@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "base/check.h"
-#include "node/s3/index/calls.h"
-#include "node/s3/index/function.h"
-#include "node/s3/index/index.h"
+#include "node/ports/s3/index/calls.h"
+#include "node/ports/s3/index/function.h"
+#include "node/ports/s3/index/index.h"
 #include "redis_formats/record_roles.h"
 
 namespace coterie::explore::files {

@@ -10,7 +10,7 @@
 
 /// The life of uploads in the file store. The index is the production register function, and each
 /// of its calls is atomic. The writers, the collector, the sweep and the backup are models of
-/// node/s3/store and tools/backup. Each upload has one block, and all have the same name.
+/// node/ports/s3/store and tools/backup. Each upload has one block, and all have the same name.
 ///
 /// A writer that crashes just takes no further step. So from every state, the collector and the
 /// sweep must be able to clean up alone. Garbage does not wait, because only readers need that.

@@ -2,7 +2,7 @@ import js from "@eslint/js";
 import globals from "globals";
 import typescript from "typescript-eslint";
 
-const consoleFiles = "node/admin/console/**";
+const consoleFiles = "node/ports/admin/console/**";
 
 export default [
   js.configs.recommended,

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "node/admin/api/changes_admin.h"
+#include "node/ports/admin/api/changes_admin.h"
 
 namespace coterie::sim {
 namespace {

@@ -5,8 +5,8 @@
 #include <string_view>
 #include <utility>
 
-#include "node/admin/health/facts.h"
-#include "node/admin/health/readiness.h"
+#include "node/ports/admin/health/facts.h"
+#include "node/ports/admin/health/readiness.h"
 
 namespace coterie::sim {
 namespace {

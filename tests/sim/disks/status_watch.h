@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "node/admin/health/verdict.h"
+#include "node/ports/admin/health/verdict.h"
 #include "node/process/node.h"
 #include "tests/sim/mix/scene.h"
 

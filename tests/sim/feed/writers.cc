@@ -1,6 +1,6 @@
 #include "tests/sim/feed/writers.h"
 
-#include "node/redis/formats/request.h"
+#include "node/ports/redis/formats/request.h"
 #include "redis_formats/partition_key.h"
 
 namespace coterie::sim {

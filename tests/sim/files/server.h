@@ -5,8 +5,8 @@
 #include <optional>
 #include <vector>
 
-#include "node/s3/store/collector.h"
-#include "node/s3/store/sweep.h"
+#include "node/ports/s3/store/collector.h"
+#include "node/ports/s3/store/sweep.h"
 #include "node/shard/shard.h"
 #include "tests/sim/files/user.h"
 #include "tests/sim/mix/activity.h"
@@ -26,8 +26,8 @@ struct FileWorld {
   std::vector<FileServer*> servers = {};  ///< those that run
 };
 
-/// The file store on one shard, as node/s3/s3_port.cc puts it together. It has users instead of
-/// connections.
+/// The file store on one shard, as node/ports/s3/s3_port.cc puts it together. It has users instead
+/// of connections.
 class FileServer final : public ShardTask {
  public:
   FileServer(FileWorld& world, Shard& shard, Timers& timers, Log& log);

@@ -9,8 +9,8 @@
 
 #include "base/random.h"
 #include "node/common/alarm.h"
-#include "node/s3/store/download.h"
-#include "node/s3/store/upload.h"
+#include "node/ports/s3/store/download.h"
+#include "node/ports/s3/store/upload.h"
 #include "tests/sim/files/journal.h"
 
 namespace coterie::sim {

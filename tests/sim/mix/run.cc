@@ -5,8 +5,8 @@
 #include <memory>
 #include <optional>
 
-#include "node/redis/commands/run.h"
-#include "node/s3/index/function.h"
+#include "node/ports/redis/commands/run.h"
+#include "node/ports/s3/index/function.h"
 #include "tests/sim/autopilot/activity.h"
 #include "tests/sim/backups/activity.h"
 #include "tests/sim/disks/activity.h"

@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "node/redis/server/acl_rules.h"
+#include "node/ports/redis/server/acl_rules.h"
 #include "tests/unit/accounts/bench.h"
 #include "tests/unit/redis/server/tracking_rig.h"
 

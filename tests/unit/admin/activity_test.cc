@@ -8,8 +8,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "node/admin/api/activity_admin.h"
-#include "node/admin/metrics/metrics.h"
+#include "node/ports/admin/api/activity_admin.h"
+#include "node/ports/admin/metrics/metrics.h"
 #include "storage/records/key.h"
 #include "tests/unit/admin/samples.h"
 

@@ -1,8 +1,8 @@
 #include <doctest/doctest.h>
 
-#include "node/admin/api/autopilot_admin.h"
-#include "node/admin/api/documents.h"
-#include "node/admin/metrics/metrics.h"
+#include "node/ports/admin/api/autopilot_admin.h"
+#include "node/ports/admin/api/documents.h"
+#include "node/ports/admin/metrics/metrics.h"
 #include "tests/unit/admin/served_routes.h"
 #include "tools/cluster_admin/commands/autopilot_command.h"
 #include "tools/cluster_admin/doctor/examination.h"

@@ -1,4 +1,4 @@
-#include "node/admin/health/availability.h"
+#include "node/ports/admin/health/availability.h"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "node/admin/api/changes_admin.h"
+#include "node/ports/admin/api/changes_admin.h"
 
 #include <chrono>
 #include <type_traits>

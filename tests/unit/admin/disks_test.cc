@@ -1,8 +1,8 @@
 #include <doctest/doctest.h>
 
-#include "node/admin/api/changes_admin.h"
-#include "node/admin/health/facts.h"
-#include "node/admin/health/readiness.h"
+#include "node/ports/admin/api/changes_admin.h"
+#include "node/ports/admin/health/facts.h"
+#include "node/ports/admin/health/readiness.h"
 #include "tests/unit/admin/samples.h"
 
 namespace coterie::disks_test {

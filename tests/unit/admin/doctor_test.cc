@@ -6,8 +6,8 @@
 #include <nlohmann/json.hpp>
 
 #include "base/limits.h"
-#include "node/admin/api/activity_admin.h"
-#include "node/admin/api/documents.h"
+#include "node/ports/admin/api/activity_admin.h"
+#include "node/ports/admin/api/documents.h"
 #include "tests/unit/admin/samples.h"
 #include "tools/cluster_admin/doctor/bundle.h"
 #include "tools/cluster_admin/doctor/report.h"

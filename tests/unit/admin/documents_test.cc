@@ -1,4 +1,4 @@
-#include "node/admin/api/documents.h"
+#include "node/ports/admin/api/documents.h"
 
 #include <doctest/doctest.h>
 
@@ -6,7 +6,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "node/admin/api/explain.h"
+#include "node/ports/admin/api/explain.h"
 #include "storage/records/key.h"
 #include "storage/records/record.h"
 #include "tests/unit/admin/samples.h"

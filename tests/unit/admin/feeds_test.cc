@@ -4,8 +4,8 @@
 
 #include "base/limits.h"
 #include "base/wire/feed_cursor.h"
-#include "node/admin/api/documents.h"
-#include "node/admin/api/reading_limits.h"
+#include "node/ports/admin/api/documents.h"
+#include "node/ports/admin/api/reading_limits.h"
 #include "tests/unit/admin/samples.h"
 #include "tools/cluster_admin/views/feed_views.h"
 #include "tools/cluster_admin/views/status_merge.h"

@@ -14,8 +14,8 @@
 
 #include "base/limits.h"
 #include "base/text/text.h"
-#include "node/admin/http/http_server.h"
-#include "node/admin/routes.h"
+#include "node/ports/admin/http/http_server.h"
+#include "node/ports/admin/routes.h"
 #include "tests/unit/admin/samples.h"
 #include "tests/unit/admin/served_routes.h"
 #include "tools/cluster_admin/fetch.h"

@@ -2,12 +2,12 @@
 
 #include <nlohmann/json.hpp>
 
-#include "node/admin/api/activity_admin.h"
-#include "node/admin/api/bucket_orders.h"
-#include "node/admin/api/documents.h"
-#include "node/admin/indexes/index_orders.h"
-#include "node/admin/indexes/index_reports.h"
-#include "node/admin/metrics/metrics.h"
+#include "node/ports/admin/api/activity_admin.h"
+#include "node/ports/admin/api/bucket_orders.h"
+#include "node/ports/admin/api/documents.h"
+#include "node/ports/admin/indexes/index_orders.h"
+#include "node/ports/admin/indexes/index_reports.h"
+#include "node/ports/admin/metrics/metrics.h"
 #include "tests/unit/admin/samples.h"
 #include "tools/cluster_admin/commands/index_command.h"
 

@@ -1,11 +1,11 @@
 // Tests of the texts about copies that differ: in the status of a node, and in `explain` for one
 // record.
 
-#include "node/admin/health/lagging.h"
+#include "node/ports/admin/health/lagging.h"
 
 #include <doctest/doctest.h>
 
-#include "node/admin/api/versions.h"
+#include "node/ports/admin/api/versions.h"
 #include "storage/records/record.h"
 #include "tests/unit/admin/samples.h"
 

@@ -1,4 +1,4 @@
-#include "node/admin/metrics/metrics.h"
+#include "node/ports/admin/metrics/metrics.h"
 
 #include <doctest/doctest.h>
 

@@ -4,7 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "node/admin/api/documents.h"
+#include "node/ports/admin/api/documents.h"
 #include "tests/unit/admin/samples.h"
 #include "tools/cluster_admin/views/views.h"
 

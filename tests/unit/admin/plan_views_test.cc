@@ -6,8 +6,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "node/admin/api/change_documents.h"
-#include "node/admin/api/documents.h"
+#include "node/ports/admin/api/change_documents.h"
+#include "node/ports/admin/api/documents.h"
 #include "ring/transition/entries.h"
 #include "tests/unit/admin/samples.h"
 #include "tools/cluster_admin/commands/removal.h"

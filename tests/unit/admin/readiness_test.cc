@@ -1,4 +1,4 @@
-#include "node/admin/health/readiness.h"
+#include "node/ports/admin/health/readiness.h"
 
 #include <doctest/doctest.h>
 

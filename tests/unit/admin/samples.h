@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "node/admin/health/facts.h"
+#include "node/ports/admin/health/facts.h"
 #include "ring/birth.h"
 
 /// Samples of a cluster, as its admin doors see it.

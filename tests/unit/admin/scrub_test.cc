@@ -2,9 +2,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include "node/admin/api/documents.h"
-#include "node/admin/api/scrub_admin.h"
-#include "node/admin/metrics/metrics.h"
+#include "node/ports/admin/api/documents.h"
+#include "node/ports/admin/api/scrub_admin.h"
+#include "node/ports/admin/metrics/metrics.h"
 #include "tests/unit/admin/samples.h"
 #include "tools/cluster_admin/commands/scrub_command.h"
 #include "tools/cluster_admin/views/transfer_views.h"

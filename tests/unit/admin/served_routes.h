@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "node/admin/http/http_server.h"
-#include "node/admin/routes.h"
+#include "node/ports/admin/http/http_server.h"
+#include "node/ports/admin/routes.h"
 #include "tests/unit/admin/samples.h"
 #include "tools/cluster_admin/fetch.h"
 

@@ -1,4 +1,4 @@
-#include "node/admin/health/settings_facts.h"
+#include "node/ports/admin/health/settings_facts.h"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "node/admin/health/sites.h"
+#include "node/ports/admin/health/sites.h"
 
 #include <doctest/doctest.h>
 
@@ -6,9 +6,9 @@
 #include <nlohmann/json.hpp>
 
 #include "base/wire/feature_bits.h"
-#include "node/admin/api/changes_admin.h"
-#include "node/admin/api/documents.h"
-#include "node/admin/metrics/metrics.h"
+#include "node/ports/admin/api/changes_admin.h"
+#include "node/ports/admin/api/documents.h"
+#include "node/ports/admin/metrics/metrics.h"
 #include "tests/unit/admin/samples.h"
 #include "tools/cluster_admin/commands/removal.h"
 #include "tools/cluster_admin/doctor/examination.h"

@@ -1,13 +1,13 @@
-#include "node/admin/health/tenants.h"
+#include "node/ports/admin/health/tenants.h"
 
 #include <doctest/doctest.h>
 
 #include <nlohmann/json.hpp>
 
-#include "node/admin/api/bucket_orders.h"
-#include "node/admin/api/documents.h"
-#include "node/admin/metrics/metrics.h"
 #include "node/config/cluster_settings.h"
+#include "node/ports/admin/api/bucket_orders.h"
+#include "node/ports/admin/api/documents.h"
+#include "node/ports/admin/metrics/metrics.h"
 #include "tests/unit/admin/samples.h"
 #include "tools/cluster_admin/commands/bucket_command.h"
 #include "tools/cluster_admin/views/status_merge.h"

@@ -6,8 +6,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "node/admin/api/change_documents.h"
-#include "node/admin/metrics/metrics.h"
+#include "node/ports/admin/api/change_documents.h"
+#include "node/ports/admin/metrics/metrics.h"
 #include "tests/unit/admin/samples.h"
 #include "tools/cluster_admin/views/stream_views.h"
 #include "tools/cluster_admin/views/transfer_views.h"

@@ -1,4 +1,4 @@
-#include "node/admin/health/unfinished.h"
+#include "node/ports/admin/health/unfinished.h"
 
 #include <doctest/doctest.h>
 

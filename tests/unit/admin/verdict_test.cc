@@ -1,4 +1,4 @@
-#include "node/admin/health/verdict.h"
+#include "node/ports/admin/health/verdict.h"
 
 #include <doctest/doctest.h>
 

@@ -6,8 +6,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "node/admin/api/documents.h"
-#include "node/admin/api/explain.h"
+#include "node/ports/admin/api/documents.h"
+#include "node/ports/admin/api/explain.h"
 #include "storage/records/record.h"
 #include "tests/unit/admin/samples.h"
 #include "tests/unit/node/changes.h"

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "node/eviction/remover.h"
-#include "node/redis/commands/run.h"
-#include "node/redis/formats/keyspace.h"
-#include "node/redis/formats/request.h"
+#include "node/ports/redis/commands/run.h"
+#include "node/ports/redis/formats/keyspace.h"
+#include "node/ports/redis/formats/request.h"
 #include "redis_formats/record_roles.h"
 
 namespace coterie::eviction::function_test {

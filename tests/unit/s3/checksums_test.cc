@@ -1,10 +1,10 @@
-#include "node/s3/formats/checksums.h"
+#include "node/ports/s3/formats/checksums.h"
 
 #include <doctest/doctest.h>
 
 #include <utility>
 
-#include "node/s3/formats/text.h"
+#include "node/ports/s3/formats/text.h"
 
 namespace coterie::s3 {
 namespace {

@@ -1,4 +1,4 @@
-#include "node/s3/formats/http.h"
+#include "node/ports/s3/formats/http.h"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "node/s3/index/index.h"
+#include "node/ports/s3/index/index.h"
 
 #include <doctest/doctest.h>
 

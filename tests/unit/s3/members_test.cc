@@ -1,4 +1,4 @@
-#include "node/s3/server/members.h"
+#include "node/ports/s3/server/members.h"
 
 #include <doctest/doctest.h>
 

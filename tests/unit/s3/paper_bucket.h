@@ -7,8 +7,8 @@
 
 #include "base/s3_limits.h"
 #include "base/wire/file_index.h"
-#include "node/s3/index/function.h"
-#include "node/s3/index/index.h"
+#include "node/ports/s3/index/function.h"
+#include "node/ports/s3/index/index.h"
 #include "redis_formats/record_roles.h"
 #include "tests/unit/registers/stored.h"
 

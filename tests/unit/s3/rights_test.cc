@@ -2,8 +2,8 @@
 
 #include <string>
 
-#include "node/s3/rights/decision.h"
-#include "node/s3/rights/policy.h"
+#include "node/ports/s3/rights/decision.h"
+#include "node/ports/s3/rights/policy.h"
 
 namespace coterie::s3::rights_test {
 namespace {

@@ -1,8 +1,8 @@
-#include "node/s3/server/slots.h"
+#include "node/ports/s3/server/slots.h"
 
 #include <doctest/doctest.h>
 
-#include "node/s3/server/paused_extents.h"
+#include "node/ports/s3/server/paused_extents.h"
 #include "tests/unit/node/hand_time.h"
 
 namespace coterie::s3::slots_test {

@@ -1,4 +1,4 @@
-#include "node/s3/index/versions.h"
+#include "node/ports/s3/index/versions.h"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 // Tests of which epoch a client gets.
 
-#include "node/native/native_protocol.h"
+#include "node/ports/native/native_protocol.h"
 
 #include <doctest/doctest.h>
 

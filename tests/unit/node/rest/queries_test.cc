@@ -1,4 +1,4 @@
-#include "node/rest/formats/queries.h"
+#include "node/ports/rest/formats/queries.h"
 
 #include <doctest/doctest.h>
 
@@ -9,9 +9,9 @@
 
 #include "base/index_limits.h"
 #include "base/text/base64.h"
-#include "node/rest/formats/answers.h"
-#include "node/rest/formats/requests.h"
-#include "node/rest/formats/texts.h"
+#include "node/ports/rest/formats/answers.h"
+#include "node/ports/rest/formats/requests.h"
+#include "node/ports/rest/formats/texts.h"
 
 namespace coterie::rest {
 namespace {

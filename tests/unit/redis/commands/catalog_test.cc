@@ -1,11 +1,11 @@
 // Tests of the register with the scripts and functions, of FCALL at the owner, and of notices.
 
-#include "node/redis/lua/catalog.h"
+#include "node/ports/redis/lua/catalog.h"
 
 #include <doctest/doctest.h>
 
 #include "base/redis_limits.h"
-#include "node/redis/lua/script.h"
+#include "node/ports/redis/lua/script.h"
 #include "redis_formats/record_roles.h"
 #include "tests/unit/redis/commands/session.h"
 

@@ -1,7 +1,7 @@
 // Redis 7.0, which tests/clients always has, answers these commands otherwise or not at all.
 #include <doctest/doctest.h>
 
-#include "node/redis/formats/numbers.h"
+#include "node/ports/redis/formats/numbers.h"
 #include "tests/unit/redis/commands/session.h"
 
 namespace coterie::redis::corrections_test {

@@ -6,9 +6,9 @@
 #include <set>
 
 #include "base/redis_limits.h"
-#include "node/redis/commands/list.h"
-#include "node/redis/formats/glob.h"
-#include "node/redis/formats/keyspace.h"
+#include "node/ports/redis/commands/list.h"
+#include "node/ports/redis/formats/glob.h"
+#include "node/ports/redis/formats/keyspace.h"
 #include "redis_formats/dump/dumped.h"
 #include "redis_formats/dump/packed_lists.h"
 #include "redis_formats/record_roles.h"

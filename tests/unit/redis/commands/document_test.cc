@@ -5,7 +5,7 @@
 #include <fstream>
 #include <set>
 
-#include "node/redis/commands/command.h"
+#include "node/ports/redis/commands/command.h"
 
 namespace coterie::redis::document_test {
 namespace {

@@ -10,9 +10,9 @@
 
 #include "base/random.h"
 #include "base/redis_limits.h"
-#include "node/redis/commands/command.h"
-#include "node/redis/commands/run.h"
-#include "node/redis/formats/request.h"
+#include "node/ports/redis/commands/command.h"
+#include "node/ports/redis/commands/run.h"
+#include "node/ports/redis/formats/request.h"
 #include "redis_formats/record_roles.h"
 #include "redis_formats/string_records.h"
 #include "tests/unit/registers/stored.h"

@@ -5,9 +5,9 @@
 #include <set>
 #include <sstream>
 
-#include "node/redis/commands/command.h"
-#include "node/redis/commands/run.h"
-#include "node/redis/formats/request.h"
+#include "node/ports/redis/commands/command.h"
+#include "node/ports/redis/commands/run.h"
+#include "node/ports/redis/formats/request.h"
 #include "redis_formats/record_roles.h"
 #include "tests/unit/registers/bucket.h"
 

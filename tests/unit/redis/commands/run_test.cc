@@ -1,9 +1,9 @@
-#include "node/redis/commands/run.h"
+#include "node/ports/redis/commands/run.h"
 
 #include <doctest/doctest.h>
 
 #include "base/text/text.h"
-#include "node/redis/commands/command.h"
+#include "node/ports/redis/commands/command.h"
 #include "redis_formats/record_roles.h"
 #include "tests/unit/redis/commands/session.h"
 

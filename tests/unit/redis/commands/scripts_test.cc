@@ -3,7 +3,7 @@
 #include <array>
 
 #include "base/redis_limits.h"
-#include "node/redis/lua/pattern_steps.h"
+#include "node/ports/redis/lua/pattern_steps.h"
 #include "redis_formats/record_roles.h"
 #include "tests/unit/redis/commands/session.h"
 

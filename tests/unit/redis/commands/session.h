@@ -6,9 +6,9 @@
 #include <string_view>
 #include <vector>
 
-#include "node/redis/commands/run.h"
-#include "node/redis/formats/request.h"
-#include "node/redis/lua/interpreter.h"
+#include "node/ports/redis/commands/run.h"
+#include "node/ports/redis/formats/request.h"
+#include "node/ports/redis/lua/interpreter.h"
 #include "node/registers/draft.h"
 #include "redis_formats/record_roles.h"
 

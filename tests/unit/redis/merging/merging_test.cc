@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "base/redis_limits.h"
-#include "node/redis/merging/key_request.h"
-#include "node/redis/merging/merged_limits.h"
-#include "node/redis/merging/refusals.h"
-#include "node/redis/merging/set_fold.h"
+#include "node/ports/redis/merging/key_request.h"
+#include "node/ports/redis/merging/merged_limits.h"
+#include "node/ports/redis/merging/refusals.h"
+#include "node/ports/redis/merging/set_fold.h"
 
 namespace coterie::redis::merging_test {
 namespace {

@@ -1,4 +1,4 @@
-#include "node/redis/sentinel/announcer.h"
+#include "node/ports/redis/sentinel/announcer.h"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "node/redis/keyless/key_events.h"
+#include "node/ports/redis/keyless/key_events.h"
 
 #include <doctest/doctest.h>
 

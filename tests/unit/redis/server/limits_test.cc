@@ -1,7 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "base/redis_limits.h"
-#include "node/redis/keyless/whole_database.h"
+#include "node/ports/redis/keyless/whole_database.h"
 #include "tests/unit/redis/server/rig.h"
 
 using namespace coterie;

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "base/check.h"
-#include "node/redis/commands/run.h"
-#include "node/redis/server/server.h"
+#include "node/ports/redis/commands/run.h"
+#include "node/ports/redis/server/server.h"
 #include "redis_formats/record_roles.h"
 #include "tests/unit/node/hand_time.h"
 #include "tests/unit/node/samples.h"

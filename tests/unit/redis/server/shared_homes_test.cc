@@ -1,4 +1,4 @@
-#include "node/redis/server/shared_homes.h"
+#include "node/ports/redis/server/shared_homes.h"
 
 #include <doctest/doctest.h>
 

@@ -4,7 +4,7 @@
 #include <deque>
 #include <map>
 
-#include "node/redis/tracking/tracker.h"
+#include "node/ports/redis/tracking/tracker.h"
 #include "storage/records/key.h"
 #include "tests/unit/redis/server/rig.h"
 

@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "node/redis/tracking/tracking_limits.h"
+#include "node/ports/redis/tracking/tracking_limits.h"
 #include "tests/unit/redis/server/tracking_rig.h"
 
 using namespace coterie;

@@ -1,9 +1,0 @@
-#pragma once
-
-#include "node/admin/metrics/metrics_page.h"
-
-namespace coterie::admin {
-
-void write_index_metrics(Page& page, const NodeStatus& status);
-
-}  // namespace coterie::admin

@@ -1,0 +1,9 @@
+#pragma once
+
+#include "node/ports/admin/metrics/metrics_page.h"
+
+namespace coterie::admin {
+
+void write_index_metrics(Page& page, const NodeStatus& status);
+
+}  // namespace coterie::admin

@@ -1,0 +1,59 @@
+// The definitions of a bucket's indexes, and the pages of their queries.
+
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "base/limits.h"
+#include "base/wire/stretched.h"
+#include "node/ports/rest/exchange.h"
+#include "node/ports/rest/formats/json.h"
+#include "node/ports/rest/formats/queries.h"
+#include "node/ports/rest/session_step.h"
+
+namespace coterie::rest {
+namespace {
+
+std::string_view terms_word(TermForm form) {
+  if (form == TermForm::hashed) return "hashed";
+  return form == TermForm::shown ? "shown" : "plain";
+}
+
+}  // namespace
+
+void list_indexes(Exchange& exchange) {
+  if (!exchange.guard().sees(exchange.bucket()) && !exchange.may(accounts::Role::read, {})) return;
+  Bytes body;
+  JsonWriter json(body);
+  json.open('{').key("indexes").open('[');
+  for (const Index& each : exchange.bucket().indexes) {
+    json.open('{').key("name").text(each.name).key("fields").open('[');
+    for (const std::string& field : each.fields) json.text(field);
+    json.close(']').key("terms").text(terms_word(each.form)).close('}');
+  }
+  json.close(']').close('}');
+  exchange.respond(std::move(body));
+}
+
+void run_query(Exchange& exchange) {
+  const Parameters& asked = exchange.parameters();
+  // A cursor may hold the term of any record, also if the query names a partition key.
+  if (!exchange.may(accounts::Role::read, {})) return;
+  if (!asked.key.empty() && !exchange.accepts(check_key(asked.key, {}))) return;
+  const auto values = exchange.request().method == "POST"
+                          ? values_in_body(exchange.body())
+                          : values_in_url(exchange.request().query, asked);
+  if (!exchange.accepts(values)) return;
+  const SessionStep step(exchange.session(),
+                         session::Scope::of_range(exchange.bucket().id, asked.key));
+  wire::Find find = find_of(exchange.bucket().id, *values, asked);
+  find.session = step.demand();
+  exchange.context().finder.find(
+      find, stretched(limits::request_deadline_default),
+      exchange.lifeline().guard([&exchange, step](const Result<wire::FindReply>& page) {
+        if (!exchange.accepts(step.take(page))) return;
+        exchange.respond(page_document(*page, exchange.parameters().shape));
+      }));
+}
+
+}  // namespace coterie::rest
