@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/gossip_limits.h"
+#include "base/limits/gossip_limits.h"
 
 namespace coterie::gossip {
 

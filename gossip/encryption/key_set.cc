@@ -7,9 +7,9 @@
 #include <tuple>
 
 #include "base/codec.h"
-#include "base/gossip_limits.h"
 #include "base/hash.h"
 #include "base/ids.h"
+#include "base/limits/gossip_limits.h"
 
 namespace coterie::gossip {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/gossip_limits.h"
+#include "base/limits/gossip_limits.h"
 
 namespace coterie::gossip {
 

@@ -11,7 +11,7 @@
 #include "base/env/tls/tls.h"
 #include "base/env/version.h"
 #include "base/limits.h"
-#include "base/tls_limits.h"
+#include "base/limits/tls_limits.h"
 #include "node/common/cluster_name.h"
 #include "node/process/node_memory.h"
 #include "node/process/node_tls.h"

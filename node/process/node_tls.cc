@@ -11,7 +11,7 @@
 #include "base/env/posix/secret_file.h"
 #include "base/env/posix/system.h"
 #include "base/env/tls/tls.h"
-#include "base/tls_limits.h"
+#include "base/limits/tls_limits.h"
 
 namespace coterie {
 

@@ -1,7 +1,7 @@
 """What the rules allow. Every exception says why."""
 
 # "storage/*" stands for that folder and all folders in it.
-BASE = ("base", "base/session", "base/text", "base/wire")
+BASE = ("base", "base/limits", "base/session", "base/text", "base/wire")
 SEAMS = (*BASE, "base/env")  # the interfaces to the machine, without their implementations
 MACHINE = (*BASE, "base/env/*")
 RING = (*BASE, "ring/*")
@@ -25,6 +25,7 @@ BENCH = (*SDK, "tools/cli", "bench")
 # Each folder, and the folders whose headers it may include besides its own.
 ARROWS = {
     "base": (),
+    "base/limits": ("base",),
     "base/wire": ("base", "base/session"),
     "base/session": ("base", "base/text"),
     "base/text": ("base",),

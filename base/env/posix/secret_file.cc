@@ -9,7 +9,7 @@
 #include <system_error>
 
 #include "base/env/posix/paths.h"
-#include "base/tls_limits.h"
+#include "base/limits/tls_limits.h"
 
 namespace coterie {
 namespace {

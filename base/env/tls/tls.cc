@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/env/posix/system.h"
-#include "base/tls_limits.h"
+#include "base/limits/tls_limits.h"
 
 namespace coterie {
 namespace {

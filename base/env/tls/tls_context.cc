@@ -15,7 +15,7 @@
 
 #include "base/env/posix/secret_file.h"
 #include "base/env/tls/pem_content.h"
-#include "base/tls_limits.h"
+#include "base/limits/tls_limits.h"
 
 namespace coterie {
 namespace {

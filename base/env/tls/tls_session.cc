@@ -10,8 +10,8 @@
 
 #include "base/check.h"
 #include "base/host.h"
+#include "base/limits/tls_limits.h"
 #include "base/spare_buffers.h"
-#include "base/tls_limits.h"
 
 namespace coterie {
 namespace {

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/gossip_limits.h"
 #include "base/hash.h"
 #include "base/limits.h"
+#include "base/limits/gossip_limits.h"
 #include "base/wire/codec.h"
 #include "node/common/ring_view.h"
 #include "ring/partition_marks.h"

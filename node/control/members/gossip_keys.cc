@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/gossip_limits.h"
+#include "base/limits/gossip_limits.h"
 #include "node/common/identity.h"
 
 namespace coterie {

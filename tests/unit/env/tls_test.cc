@@ -1,7 +1,7 @@
 #include <doctest/doctest.h>
 #include <openssl/ssl.h>
 
-#include "base/tls_limits.h"
+#include "base/limits/tls_limits.h"
 #include "tests/unit/env/tls_files.h"
 
 namespace coterie::test {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "base/tls_limits.h"
+#include "base/limits/tls_limits.h"
 
 namespace coterie::admin {
 

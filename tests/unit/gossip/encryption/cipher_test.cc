@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "base/gossip_limits.h"
+#include "base/limits/gossip_limits.h"
 
 namespace coterie::gossip {
 namespace {

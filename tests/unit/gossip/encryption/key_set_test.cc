@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <array>
 
-#include "base/gossip_limits.h"
+#include "base/limits/gossip_limits.h"
 
 namespace coterie::gossip {
 
