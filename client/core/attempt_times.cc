@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <chrono>
 
+#include "base/backoff.h"
 #include "base/index_limits.h"
-#include "client/core/backoff.h"
 
 namespace coterie::client {
 namespace {

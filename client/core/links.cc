@@ -4,9 +4,9 @@
 #include <string>
 #include <utility>
 
+#include "base/backoff.h"
 #include "base/limits.h"
 #include "base/wire/feature_bits.h"
-#include "client/core/backoff.h"
 
 namespace coterie::client {
 namespace {

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/backoff.h"
 #include "base/wire/codec.h"
 #include "base/wire/feature_bits.h"
-#include "client/core/backoff.h"
 
 namespace coterie::client {
 namespace {
