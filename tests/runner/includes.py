@@ -13,7 +13,7 @@ from collections.abc import Callable
 
 from tests.tidy import cpp
 
-from .marks import git, read
+from .marks import git, moves_since, read
 
 PRECOMPILED = {target for _, _, target in
                cpp.includes(pathlib.Path(__file__).with_name("usual_headers").read_text())}
@@ -61,12 +61,20 @@ class Tree:
         return collections.Counter(name for header in headers for name in self.file(header).names)
 
 
+def old_text(differing: set[str], commit: str, moves: dict[str, str], name: str) -> str:
+    """Returns what the file held at the commit, as if all files had had today's names."""
+    if name not in differing:
+        return read(name) if os.path.exists(name) else ""
+    old_name = next((old for old, new in moves.items() if new == name), name)
+    return re.sub(r'(?<=^#include ")[^"]+', lambda header: moves.get(header[0], header[0]),
+                  git("show", f"{commit}:{old_name}") or "", flags=re.M)
+
+
 def at_risk(names: list[str], differing: set[str], commit: str) -> list[str]:
     """Returns those of the files whose code differs from the commit, or may use a declaration that
     their headers had at the commit and have lost."""
     new = Tree(lambda name: read(name) if os.path.exists(name) else "")
-    old = Tree(lambda name: git("show", f"{commit}:{name}") or "" if name in differing else
-               read(name) if os.path.exists(name) else "")
+    old = Tree(functools.partial(old_text, differing, commit, moves_since(commit)))
 
     def has_lost(name: str) -> bool:
         before = old.headers_of(name)
@@ -92,8 +100,11 @@ def at_risk(names: list[str], differing: set[str], commit: str) -> list[str]:
 
 
 def words_of(text: str) -> tuple[list[str], list[str]]:
-    """Returns the includes and the code, without comments and layout."""
-    return [target for _, _, target in cpp.includes(text)], cpp.without_comments(text).split()
+    """Returns the includes and the code, without comments and layout. Only the first include keeps
+    its place, because it shows that a header compiles alone."""
+    headers = [target for _, _, target in cpp.includes(text)]
+    code = cpp.INCLUDE.sub("", cpp.without_comments(text))
+    return headers[:1] + sorted(headers[1:]), code.split()
 
 
 def without_covered_headers(names: list[str]) -> list[str]:

@@ -36,6 +36,13 @@ def is_in_history(commit: str) -> bool:
     return git("merge-base", "--is-ancestor", commit, "HEAD") is not None
 
 
+def moves_since(commit: str) -> dict[str, str]:
+    """Returns the new name of each file that git takes for moved."""
+    words = (git("diff", "-z", "--name-status", "--diff-filter=R", "-M", "-l0", commit, "--")
+             or "").split("\0")
+    return dict(zip(words[1::3], words[2::3]))
+
+
 @dataclasses.dataclass(frozen=True)
 class Mark:
     path: str

@@ -17,10 +17,16 @@ def is_shell(name):
         return name.endswith(".sh") or re.match(rb"#!.*\b(ba|da)?sh\b", file.readline(100))
 
 
+def last_parts(name):
+    return tuple(name.split("/")[-2:])
+
+
 def new_scripts(names, before=BEFORE):
     """Returns the new shell scripts, and the new files of JavaScript and TypeScript."""
     old = set((git("ls-tree", "-rz", "--name-only", before) or "").split("\0"))
-    new = [name for name in names if name not in old]
+    # A file stays old if it has moved together with its folder.
+    moved = {last_parts(name) for name in old.difference(names)}
+    new = [name for name in names if name not in old and last_parts(name) not in moved]
     return ([name for name in new if is_shell(name)],
             [name for name in new if name.endswith((".js", ".mjs", ".cjs", ".ts"))])
 
