@@ -35,8 +35,7 @@ subdir('fuzz')
 
 # The folders add rows: [name, file, options]. The options are:
 #   needs     targets besides coterie-node, coterie and cluster-admin
-#   suites    `asan` and `tsan`: the full check also runs it with that sanitizer; `alone`: nothing runs beside it
-#   priority  a long test has a high one, so that it begins early
+#   suites    `asan` and `tsan`: the full check also runs it with that sanitizer; `alone`: no process test runs beside it
 #   sanitize  false if it cannot run with sanitizers
 #   timeout   in seconds, if 600 are too few
 process_tests = []
@@ -60,7 +59,7 @@ foreach row : process_tests
     test('process ' + row[0], debian_python, args: ['-B', row[1]],
       env: {'COTERIE_BUILD': meson.project_build_root(), 'COTERIE_CXX': ' '.join(users_compiler)},
       depends: [coterie_node, coterie_tool, cluster_admin, options.get('needs', [])],
-      suite: ['process', options.get('suites', [])], priority: options.get('priority', 0),
+      suite: ['process', options.get('suites', [])],
       timeout: options.get('timeout', 600), is_parallel: options.get('suites', []) not in ['alone'])
   endif
 endforeach

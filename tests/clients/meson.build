@@ -4,7 +4,7 @@ process_tests += [
   ['redis clients', files('real_clients_test.py'), {'needs': hiredis_client}],
   ['failover', files('failover_test.py'), {'sanitize': false}],
   ['sentinel', files('sentinel_test.py'), {}],
-  ['redis comparison', files('comparison_test.py'), {'priority': 50, 'timeout': 1800}],
+  ['redis comparison', files('comparison_test.py'), {'timeout': 1800}],
   ['redis through a cut', files('cut_test.py'), {'sanitize': false}],
   ['redis programs', files('programs_test.py'), {'sanitize': false}],
 ]

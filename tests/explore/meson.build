@@ -6,7 +6,7 @@ explore_all = [unit_main, base, storage, replica, transfer]
 explore_small = executable('explore_small', 'explore_test.cc',
   implicit_include_directories: false, override_options: unit_options, link_with: explore_lib,
   dependencies: explore_all)
-test('unit explore small', explore_small, timeout: 900, priority: 50)
+test('unit explore small', explore_small, timeout: 900)
 
 # With a planted bug, only the test cases that show it run.
 round = 'every order of a purge round*'

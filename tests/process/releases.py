@@ -1,7 +1,8 @@
 """The earlier releases, from which the tests of upgrades begin.
 
 COTERIE_RELEASE names another commit instead of the last release. COTERIE_RELEASE_BUILD names a
-directory that has its coterie-node already.
+directory that has its coterie-node already. Run as a program, this builds the releases that the
+full check uses.
 """
 
 import functools
@@ -9,8 +10,6 @@ import os
 import pathlib
 import subprocess
 import sys
-
-from cluster import run
 
 # Commits and versions, as in docs/guides/upgrade.md. The last release comes last.
 RELEASES = {"54e9ad5": "0.1.0", "04face73": "0.2.0", "87b83cfa": "0.2.0", "e1142557": "0.3.0"}
@@ -38,4 +37,10 @@ def node_of(release):
 
 
 def release_has(release, commit):
-    return run(["git", "-C", HERE, "merge-base", "--is-ancestor", commit, release])[0] == 0
+    command = ["git", "-C", HERE, "merge-base", "--is-ancestor", commit, release]
+    return subprocess.run(command, capture_output=True, check=False).returncode == 0
+
+
+if __name__ == "__main__":
+    node_of(LAST)
+    node_of(LAST_OF_0_2)

@@ -22,7 +22,6 @@ class Test:
     env: dict
     workdir: str
     timeout: int
-    priority: int
     suites: list
     depends: list
     build: "Build"
@@ -31,6 +30,12 @@ class Test:
     def kind(self):
         """Returns the first word of the test's name: unit, sim, process or fuzz."""
         return self.name.split()[0]
+
+    @property
+    def needs_releases(self):
+        """Returns True for a process test that starts nodes of earlier releases."""
+        return self.kind == "process" and "from releases import" in \
+            pathlib.Path(self.command[-1]).read_text(encoding="utf-8")
 
     @property
     def again(self):
@@ -112,7 +117,6 @@ class Build:
     def tests(self):
         return [Test(name=test["name"], command=test["cmd"], env=test["env"],
                      workdir=test["workdir"] or ".", timeout=test["timeout"],
-                     priority=test["priority"],
                      depends=test["depends"], build=self,
                      suites=[suite.split(":")[-1] for suite in test["suite"]])
                 for test in self.introspect("tests")]

@@ -5,7 +5,7 @@ one text, a bundle, and share that work. They are joined and not included, becau
 look only at the main file."""
 
 import bisect
-import concurrent.futures
+import functools
 import hashlib
 import os
 import re
@@ -18,6 +18,7 @@ from .programs import run_limited
 from .tally import say
 
 BUNDLE_FILES = 16
+FILE_S, ANALYZED_FILE_S = 2, 10  # about so many CPU seconds
 TIDY = ["clang-tidy-19", "--quiet", "--warnings-as-errors=*",
         "--config-file=" + os.path.abspath(".clang-tidy")]
 WITHOUT_ANALYZER = "--checks=-clang-analyzer-*"
@@ -25,10 +26,10 @@ USUAL_HEADERS = ("-include", os.path.join(os.path.dirname(os.path.abspath(__file
                                           "usual_headers"))
 
 
-def check(build, options, tally, changed, commit):
+def check(build, options, lanes, changed, commit):
     """Checks the changed files. Without the commit of a mark, or with --analyze, the analyzer
     checks all of them, too. Returns a text that says what ran, or None if it failed."""
-    sources = compile_commands(build)
+    sources, tally = compile_commands(build), lanes.tally
     names = lint_mark.sources_for(changed, files(".cc"))
     is_sampled = commit and not options.analyze
     analyzed = lint_mark.sample(names, changed, commit) if is_sampled else set(names)
@@ -40,10 +41,11 @@ def check(build, options, tally, changed, commit):
     work = [(bundle, TIDY) for bundle in bundles(sorted(analyzed), flags)] + \
         [(bundle, [*TIDY, WITHOUT_ANALYZER])
          for bundle in bundles([name for name in names if name not in analyzed], flags)]
-    with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
-        running = [pool.submit(check_bundle, build, bundle, tidy, flags.get(bundle[0]))
-                   for bundle, tidy in work]
-        bad = [problem for future in running for problem in future.result()]
+    running = [lanes.compute(functools.partial(check_bundle, build, bundle, tidy,
+                                               flags.get(bundle[0])),
+                             len(bundle) * (ANALYZED_FILE_S if tidy is TIDY else FILE_S))
+               for bundle, tidy in work]
+    bad = [problem for future in running for problem in future.result()]
     for bundle, output in bad:
         tally.fail(f"house: clang-tidy {' '.join(bundle)}", "it warns", output,
                    f"clang-tidy-19 -p {build.directory} FILE")

@@ -1,68 +1,66 @@
 """Runs tests, several at once, each with its time limit, and counts them."""
 
 import concurrent.futures
+import functools
 import pathlib
 import re
 import tempfile
 
-from . import passed
+from . import costs, passed
+from . import seconds as taken
 from .counting import count, count_planted, describe
+from .lane import Job, Lane
 from .programs import run_limited
 
 # A test shares the cores with others, so it gets more time than Meson would give it.
 LIMIT_FACTOR = 3
 LEAST_LIMIT_S = 900
-PROCESS_TESTS_MOST = 8  # they share one disk
+# Process tests need their CPU in bursts. So on average they leave this part of the cores to others.
+SPARED_PART = 0.4
+PROCESS_TESTS_A_CORE = 6
+PROCESS_TESTS_MOST = 16  # they share one disk
 # A test prints such a line for a run that must be the same in every build, with any compiler.
 TRACE = re.compile(r"^TRACE (\S+) ([0-9a-f]+)$", re.M)
 
 
 class Lanes:
-    """Process tests mostly wait, and depend on real clocks. They have a pool of their own, which
-    goes on from one stage into the next. Compilers and the other tests yield to them."""
+    """Process tests mostly wait, and depend on real clocks. So as many run at once as their
+    recorded CPU allows. All other work keeps one core busy, and yields it to them."""
 
     def __init__(self, jobs, tally, records):
         self.records = records
-        self.jobs = jobs
         self.tally = tally
         self.traces = {}
-        self.pool = concurrent.futures.ThreadPoolExecutor(min(jobs + 1, PROCESS_TESTS_MOST))
-        self.computing = concurrent.futures.ThreadPoolExecutor(jobs)
-        self.begun = []
+        self.costs = costs.Costs(costs.read(costs.FILE))
+        self.real_time = Lane(lambda: jobs * (1 - SPARED_PART) / self.costs.slowness(taken.rows),
+                              min(jobs * PROCESS_TESTS_A_CORE, PROCESS_TESTS_MOST))
+        self.computing = Lane(lambda: jobs, jobs)
 
     def begin(self, tests, scale):
-        """Begins these process tests. Only those of the suite `alone` have ended at the return."""
-        for test in tests:
-            if "alone" in test.suites:
-                self.wait()
-                self.run(test, scale)
-        self.begun += [self.pool.submit(self.run, test, scale)
-                       for test in in_order(tests) if "alone" not in test.suites]
+        """Queues these tests, and returns at once."""
+        def job_of(test):
+            cost = self.costs.of(test.build.name, test.name)
+            work = functools.partial(self.run, test, scale)
+            if test.kind == "process":
+                return Job(work, cost.seconds, cost.cores, "alone" in test.suites)
+            return Job(work, cost.cpu_seconds)
 
-    def beside(self, work):
-        """Begins other work, which also goes on beside the next stages."""
-        self.begun.append(self.pool.submit(work))
+        self.real_time.add([job_of(test) for test in tests if test.kind == "process"])
+        self.computing.add([job_of(test) for test in tests if test.kind != "process"])
+
+    def compute(self, work, cpu_seconds=0):
+        """Queues other work for one core, and returns its future."""
+        return self.computing.add([Job(work, cpu_seconds)])[0]
 
     def wait(self):
-        """Waits for all tests, and for the work beside them."""
-        for future in self.begun:
-            future.result()
+        self.computing.wait()
+        self.real_time.wait()
 
     def close(self):
         """Drops the work that has not begun, and waits for the rest. Nothing reports afterwards."""
-        for pool in (self.pool, self.computing):
-            pool.shutdown(wait=False, cancel_futures=True)
-        for pool in (self.pool, self.computing):
-            pool.shutdown()
-
-    def compute(self, tests, scale):
-        """Runs tests that keep one core busy each. Returns when a core is free for other work."""
-        running = {self.computing.submit(self.run, test, scale) for test in in_order(tests)}
-        self.begun += running
-        while len(running) >= self.jobs:
-            ended, running = concurrent.futures.wait(running, return_when="FIRST_COMPLETED")
-            for future in ended:
-                future.result()
+        self.real_time.drop_waiting()
+        self.computing.drop_waiting()
+        concurrent.futures.wait([*self.real_time.futures, *self.computing.futures])
 
     def run(self, test, scale):
         key = None
@@ -76,12 +74,6 @@ class Lanes:
         counts = report(self.tally, self.traces, test, output, exit_code, seconds)
         if key and not counts.failed and not counts.skips:
             self.records.add(key, output)
-
-
-def in_order(tests):
-    """Sorts the tests, long ones first: by Meson's `priority`, and sims before units."""
-    kinds = ("process", "sim", "unit", "fuzz")
-    return sorted(tests, key=lambda test: (-test.priority, kinds.index(test.kind)))
 
 
 def run_one(test, scale):

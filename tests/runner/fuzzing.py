@@ -1,6 +1,5 @@
 """Runs the fuzz targets. Real ones must survive, and those with a planted bug must crash."""
 
-import concurrent.futures
 import os
 import re
 import shutil
@@ -22,11 +21,10 @@ CRASH = re.compile(
     r"^(?:SUMMARY: (?:Address|UndefinedBehavior)Sanitizer: .*|==\d+== ERROR: .*)", re.M)
 
 
-def run(tests, options, tally, records):
-    with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
-        running = [pool.submit(run_once, test, options, records) for test in tests]
-        for future in concurrent.futures.as_completed(running):
-            tally.add(*future.result())
+def begin(tests, options, lanes):
+    for test in tests:
+        lanes.compute(lambda test=test: lanes.tally.add(*run_once(test, options, lanes.records)),
+                      lanes.costs.of(test.build.name, test.name).cpu_seconds)
 
 
 def run_once(test, options, records):

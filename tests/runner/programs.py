@@ -12,6 +12,7 @@ import time
 from . import seconds
 
 NICENESS = "12"
+LEAST_WAIT_S = 0.1
 GRACE_S = 10  # between being asked to end and being killed
 
 
@@ -31,8 +32,8 @@ class Programs:
 
     def run(self, command, env, workdir, limit_s=None, name=None, yields=False):
         """Runs a program. Returns its output, exit code and seconds. Kills it and its children
-        if it takes longer than its limit. Its times are recorded under `name`. A program that
-        `yields` gets a core mainly when no other program wants it."""
+        if it takes longer than its limit, not counting its waits for a core. Its times are recorded
+        under `name`. A program that `yields` gets a core mainly when no other program wants it."""
         began = time.monotonic()
         if yields:
             command = ["nice", "-n", NICENESS, *command]
@@ -88,13 +89,24 @@ def lower_session(process):
             return
 
 
+def seconds_without_a_core(process):
+    """Returns how long the program's first thread has waited for a core; 0 if unknown."""
+    try:
+        return int(pathlib.Path(f"/proc/{process.pid}/schedstat").read_text().split()[1]) / 1e9
+    except OSError:
+        return 0
+
+
 def finish(process, limit_s):
     """Waits for a program. Returns its output, and the CPU seconds of it and its children."""
     has_ended = threading.Event()
 
     def end_if_late():
-        if has_ended.wait(limit_s):
-            return ""
+        began, left_s = time.monotonic(), limit_s
+        while left_s is None or left_s > 0:
+            if has_ended.wait(left_s and max(left_s, LEAST_WAIT_S)):
+                return ""
+            left_s = began + limit_s + seconds_without_a_core(process) - time.monotonic()
         send(process, signal.SIGTERM)  # this makes doctest name the test case
         if not has_ended.wait(GRACE_S):
             send(process, signal.SIGKILL)

@@ -14,11 +14,12 @@ import types
 import unittest
 from unittest import mock
 
-from . import (clang_tidy, demo_build, fuzzing, includes, lint, lint_mark, marks, occasional,
-               script_lint, seconds, stages)
+from . import (clang_tidy, costs, demo_build, fuzzing, includes, lint, lint_mark, marks,
+               occasional, script_lint, seconds, stages)
 from .build import Build, Test, make_units_relative
 from .counting import count, count_planted
 from .execute import Lanes, command_of
+from .lane import Job, Lane, next_job
 from .passed import Passed
 from .programs import Interrupted, Programs, run_limited
 from .tally import Counts, Tally
@@ -138,18 +139,10 @@ class Ending(unittest.TestCase):
 
     def test_work_that_has_not_begun_is_dropped_at_the_end(self):
         lanes, may_end, late = Lanes(1, Tally(), None), threading.Event(), mock.Mock()
-        all_busy = threading.Barrier(3, timeout=60)  # this thread, and the two of the pool
-
-        def hold():
-            all_busy.wait()
-            may_end.wait(60)
-
-        for work in (hold, hold, late):
-            lanes.beside(work)
-        lanes.begun[-1].add_done_callback(lambda _: may_end.set())
-        all_busy.wait()
+        lanes.compute(lambda: may_end.wait(60))
+        lanes.compute(late).add_done_callback(lambda _: may_end.set())
         lanes.close()
-        self.assertTrue(all(future.done() for future in lanes.begun))
+        self.assertTrue(all(future.done() for future in lanes.computing.futures))
         late.assert_not_called()
 
     def test_a_program_over_its_limit_is_killed(self):
@@ -157,11 +150,15 @@ class Ending(unittest.TestCase):
         self.assertIn("its limit", output)
         self.assertNotEqual(exit_code, 0)
 
+    def test_a_wait_for_a_core_does_not_count_against_the_limit(self):
+        with mock.patch("tests.runner.programs.seconds_without_a_core", return_value=600):
+            self.assertEqual(Programs().run(["sleep", "0.3"], os.environ, ".", 0.01)[1], 0)
+
 
 class Running(unittest.TestCase):
     def failures_of(self, script):
         lanes = Lanes(1, Tally(), None)
-        test = Test("process x", ["sh", "-c", script], {}, ".", 1, 0, [], [], Build("b", "g++", []))
+        test = Test("process x", ["sh", "-c", script], {}, ".", 1, [], [], Build("b", "g++", []))
         with contextlib.redirect_stdout(io.StringIO()):
             lanes.begin([test], "small")
             lanes.wait()
@@ -174,22 +171,23 @@ class Running(unittest.TestCase):
     def test_the_cpu_of_children_is_recorded(self):
         self.failures_of(
             f"{sys.executable} -c 'import time\nwhile time.process_time() < 0.2: pass'; true")
-        cpu_seconds, _, name = seconds.rows[-1]
-        self.assertEqual(name, "b: process x")
-        self.assertGreater(cpu_seconds, 0.15)
+        self.assertEqual(seconds.rows[-1].name, "b: process x")
+        self.assertGreater(seconds.rows[-1].cpu_seconds, 0.15)
 
     def test_a_compilation_counts_once_in_the_minutes_of_its_build(self):
-        rows = [(60, 1, "b: compile x.o"), (90, 1, "b: ninja in all"), (30, 1, "b: unit x")]
+        rows = [seconds.Row("b: compile x.o", 1, 60, 0), seconds.Row("b: ninja in all", 1, 90, 0),
+                seconds.Row("b: unit x", 1, 30, 180)]
         with mock.patch.object(seconds, "rows", rows):
-            self.assertEqual(seconds.cpu_minutes(), {"b": 2})
+            self.assertEqual(seconds.table(60).splitlines()[1].split(), ["b", "1.5", "0.5", "2.0"])
 
-    def test_the_next_stage_begins_beside_the_last_test_which_still_counts(self):
+    def test_the_next_step_begins_beside_the_tests_which_still_count(self):
         folder = self.enterContext(tempfile.TemporaryDirectory())
-        scripts = ("timeout 300 sh -c 'until [ -e next ]; do sleep 0.01; done'", "true")
+        script = "timeout 300 sh -c 'until [ -e next ]; do sleep 0.01; done'"
         lanes = Lanes(2, Tally(), None)
         with contextlib.redirect_stdout(io.StringIO()):
-            lanes.compute([Test("unit x", ["sh", "-c", script], {}, folder, 1, 0, [], [],
-                                Build("b", "g++", [])) for script in scripts], "small")
+            lanes.begin([Test(name, ["sh", "-c", script], {}, folder, 1, suites, [],
+                              Build("b", "g++", []))
+                         for name, suites in (("unit x", []), ("process x", ["alone"]))], "small")
             pathlib.Path(folder, "next").touch()
             lanes.wait()
         self.assertEqual(lanes.tally.line(), "2 passed, 0 failed")
@@ -204,6 +202,49 @@ class Running(unittest.TestCase):
             self.assertEqual([path for path in paths if not os.path.exists(path)], [])
 
 
+class Scheduling(unittest.TestCase):
+    def test_the_longest_job_begins_while_there_is_room(self):
+        short, long, alone = Job(print, 1, 0.2), Job(print, 9, 0.9), Job(print, 5, 0.1, True)
+        for waiting, running, expected in (
+                ([short, long], [], long),
+                ([short, long], [short] * 3, long),
+                ([short], [long, short], None),  # the cores are taken
+                ([short], [short] * 4, None),  # the most at once
+                ([long, alone], [], alone),
+                ([short, alone], [short], short),
+                ([alone], [short], None),
+                ([short], [alone], None)):
+            self.assertIs(next_job(waiting, running, cores=1, most=4), expected)
+
+    def test_all_jobs_run_and_an_exception_reaches_the_one_who_waits(self):
+        lane, order = Lane(lambda: 0.5, 1), []
+        lane.add([Job(lambda at=at: order.append(at), at, is_alone=at == 1) for at in range(4)])
+        lane.add([Job(lambda: 1 / 0, -1)])
+        self.assertRaises(ZeroDivisionError, lane.wait)
+        self.assertEqual(order, [1, 3, 2, 0])
+
+    def test_a_slow_machine_shows_in_the_cpu_of_the_tests_that_have_ended(self):
+        recorded = costs.Costs({"release: process x": costs.Cost(300, 900)})
+        rows = [seconds.Row("release: process x", 1, 630), seconds.Row("release: process y", 1, 99)]
+        self.assertEqual([recorded.slowness([]), recorded.slowness(rows)], [1, 2])
+        self.assertAlmostEqual(recorded.of("first", "process x").cores, 1 / 3)
+        self.assertEqual(recorded.of("release", "process y"), costs.UNKNOWN_PROCESS_TEST)
+
+    def test_the_process_tests_of_all_stages_begin_before_other_tests_are_built(self):
+        run = stages.Run(types.SimpleNamespace(long=False, again=False, jobs=1), Tally())
+        steps = []
+        run.compile = lambda _, tests: steps.append(f"build {tests[0].name}") or True
+        run.lanes.begin = lambda tests, _: steps.append(f"begin {tests[0].name}")
+        for stage in "ab":
+            run.test(types.SimpleNamespace(targets_of=list),
+                     [types.SimpleNamespace(name=f"{kind} {stage}", kind=kind, needs_releases=False)
+                      for kind in ("unit", "process")], "small")
+        for step in run.later:
+            step()
+        self.assertEqual(steps, [f"{verb} {kind} {stage}" for kind in ("process", "unit")
+                                 for stage in "ab" for verb in ("build", "begin")])
+
+
 class Remembering(unittest.TestCase):
     def setUp(self):
         self.top = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -216,11 +257,12 @@ class Remembering(unittest.TestCase):
         program.chmod(0o700)
         (checkout / "corpus").mkdir()
         (checkout / "corpus" / "seeds").write_text(corpus)
-        test = Test(name, [str(program), str(checkout / "corpus")], env or {}, str(checkout), 1, 0,
+        test = Test(name, [str(program), str(checkout / "corpus")], env or {}, str(checkout), 1,
                     [], [], Build("b", "g++", []))
         self.lanes = Lanes(1, Tally(), Passed(self.top / "passed", is_used))
         with contextlib.redirect_stdout(io.StringIO()):
-            self.lanes.compute([test], scale)
+            self.lanes.begin([test], scale)
+            self.lanes.wait()
         return (checkout / "ran").exists()
 
     def test_a_pass_is_remembered_with_its_counts_and_traces(self):
@@ -252,7 +294,7 @@ class Remembering(unittest.TestCase):
         program = self.top / "program"
         program.write_text("#!/bin/sh\necho stat::number_of_executed_units: 999999999\n")
         program.chmod(0o700)
-        test = Test("fuzz x", [str(program), "corpus"], {}, ".", 1, 0, [], [],
+        test = Test("fuzz x", [str(program), "corpus"], {}, ".", 1, [], [],
                     Build("b", "g++", []))
 
         def is_remembered(is_long):
@@ -395,6 +437,12 @@ class Marks(InRepository):
         self.write(new)
         self.assertEqual(script_lint.new_scripts([*old, *new], "HEAD"), (["new"], ["new.js"]))
 
+    def test_a_script_stays_old_when_its_folder_moves(self):
+        self.commit({"a/page/x.js": "\n", "a/page/y.js": "\n"})
+        names = ["b/page/x.js", "a/page/y.js", "b/page/y.js"]
+        self.write(dict.fromkeys(names, "\n"))
+        self.assertEqual(script_lint.new_scripts(names, "HEAD"), ([], ["b/page/y.js"]))
+
     def test_a_mark_that_a_hand_has_changed_is_refused(self):
         good = marks.read(lint_mark.MARK.path)
         for change in ({"c.cc": "long c;\n"}, {"c.cc": "int c;\n", lint_mark.CONFIG: "\n"}):
@@ -451,7 +499,8 @@ class Marks(InRepository):
             with mock.patch.object(lint, "files_alone", return_value=alone), \
                     mock.patch.object(clang_tidy, "check", return_value=tidy), \
                     contextlib.redirect_stdout(io.StringIO()):
-                stages.check_cpp(None, types.SimpleNamespace(long=False, analyze=None), Tally())
+                stages.check_cpp(None, types.SimpleNamespace(long=False, analyze=None),
+                                 Lanes(1, Tally(), None))
             self.assertEqual(self.changed(), left)
         self.assertIn("ran: x; y\n", marks.read(lint_mark.MARK.path))
 
@@ -462,7 +511,7 @@ class Marks(InRepository):
                     mock.patch.object(clang_tidy, "compile_commands", return_value={}), \
                     mock.patch.object(clang_tidy, "check_bundle", return_value=[]) as check, \
                     contextlib.redirect_stdout(io.StringIO()):
-                stages.check_cpp(None, options, Tally())
+                stages.check_cpp(None, options, Lanes(1, Tally(), None))
             return sum(call.args[2] == clang_tidy.TIDY for call in check.call_args_list)
 
         count = lint_mark.SAMPLE_FILES + 1
@@ -501,6 +550,13 @@ class Includes(InRepository):
         self.commit({"a.h": "int a;  // one\n", "b.h": '#include "a.h"\n'})
         self.write({"a.h": "// two\nint a;\n", "b.h": '#include "c.h"\n'})
         self.assertEqual(includes.at_risk(["a.h", "b.h"], {"a.h", "b.h"}, "HEAD"), ["b.h"])
+
+    def test_a_move_puts_only_a_file_at_risk_that_keeps_the_old_name(self):
+        self.commit({"c.cc": '#include "a.h"\n'})
+        os.remove("a.h")
+        self.commit({"new/a.h": "int a;\n", "b.h": '#include "new/a.h"\n'})
+        self.assertEqual(includes.at_risk(lint.files(".cc", ".h"),
+                                          lint_mark.MARK.differing("HEAD~"), "HEAD~"), ["c.cc"])
 
     def test_a_file_is_compiled_if_its_header_is_gone(self):
         os.remove("a.h")

@@ -1,6 +1,8 @@
 """The stages of ./check, and what each of them has to run."""
 
 import os
+import resource
+import sys
 import textwrap
 import time
 
@@ -57,21 +59,26 @@ class Run:
         self.lanes = Lanes(options.jobs, tally, self.records)
         self.known = set()  # names of tests
         self.chosen = set()
+        self.later = []  # steps for which no process test waits
+        self.has_style = False
 
     def all_stages(self):
         began, head = time.monotonic(), occasional.MARK.clean_head()
-        minutes = {}
         stages = chosen_stages(self.options)
+        # The process tests of all stages begin as early as they can. The work that only needs CPU
+        # comes afterwards, and fills the time in which they wait.
+        if "house" in stages:
+            style(self)
         for name in stages:
             say(f"stage {name}, after {time.monotonic() - began:.0f} s: {STAGES[name].__doc__}")
-            stage_began = time.monotonic()
             STAGES[name](self)
-            if name == stages[-1]:
-                self.lanes.wait()
-            minutes[name] = (time.monotonic() - stage_began) / 60
-        say(f"\nThe check took {time.monotonic() - began:.0f} s; {seconds.FILE} has the details.")
-        say(in_minutes("Minutes of the stages", minutes))
-        say(in_minutes("CPU minutes of the builds and their tests", seconds.cpu_minutes()))
+        for step in self.later:
+            step()
+        self.lanes.wait()
+        taken, used = time.monotonic() - began, resource.getrusage(resource.RUSAGE_CHILDREN)
+        busy = (used.ru_utime + used.ru_stime) / (taken * self.options.jobs)
+        say(f"\nThe check took {taken:.0f} s, and kept its cores {busy:.0%} busy; {seconds.FILE} "
+            f"has the details.\n{seconds.table(began)}")
         if self.records.found:
             say(f"{len(self.records.found)} deterministic tests did not run again, because the "
                 "same programs have passed them on this machine. --again runs them.")
@@ -101,13 +108,20 @@ class Run:
         return tests
 
     def test(self, build, tests, scale):
-        """Builds and runs the tests. The process tests begin first, and go on after the return."""
+        """Builds and queues the process tests now, and the other tests later."""
         real = [test for test in tests if test.kind == "process"]
         others = [test for test in tests if test.kind != "process"]
         if real and self.compile(build, build.targets_of(real)):
-            self.lanes.begin(real, scale)
-        if others and self.compile(build, build.targets_of(others)):
-            self.lanes.compute(others, scale)
+            self.lanes.begin([test for test in real if not test.needs_releases], scale)
+            if mixed := [test for test in real if test.needs_releases]:
+                build_releases()
+                self.lanes.begin(mixed, scale)
+        self.once_built(build, others, lambda: self.lanes.begin(others, scale))
+
+    def once_built(self, build, tests, begin):
+        """Builds the programs of these tests later, and then calls `begin`."""
+        if tests:
+            self.later.append(lambda: self.compile(build, build.targets_of(tests)) and begin())
 
     def compile(self, build, targets):
         return self.has_built(build, build.compile(targets, self.options.jobs))
@@ -119,8 +133,10 @@ class Run:
         return problem is None
 
 
-def in_minutes(title, minutes):
-    return f"{title}: " + ", ".join(f"{name} {taken:.1f}" for name, taken in minutes.items())
+def build_releases():
+    """Builds the old nodes, so that no test waits for a compiler. The tests report a failure."""
+    run_limited([sys.executable, "tests/process/releases.py"], os.environ, ".",
+                name="old releases: ninja in all", yields=True)
 
 
 def left_out(names, stages):
@@ -182,7 +198,8 @@ def release(run):
     tests = run.choose(build, is_chosen, ["unit", "sim", "process"])
     run.test(build, tests, "long" if run.options.long else "normal")
     if tests and changes.reach("bench/micro"):
-        run.compile(build, build.targets(lambda target: target["name"].endswith("_bench")))
+        benchmarks = build.targets(lambda target: target["name"].endswith("_bench"))
+        run.later.append(lambda: run.compile(build, benchmarks))
 
 
 def release_build(options):
@@ -212,8 +229,7 @@ def sanitizers(run):
     fuzzers = [test for test in tests if test.kind == "fuzz"]
     run.test(build, [test for test in tests if test not in fuzzers],
              "normal" if is_long else "small")
-    if fuzzers and run.compile(build, build.targets_of(fuzzers)):
-        fuzzing.run(fuzzers, run.options, run.tally, run.records)
+    run.once_built(build, fuzzers, lambda: fuzzing.begin(fuzzers, run.options, run.lanes))
 
 
 def tsan(run):
@@ -234,7 +250,9 @@ def tsan(run):
 
 def style(run):
     """house rules, clang-format, flake8, mypy"""
-    run.lanes.beside(lambda: check_style(run.tally))  # it uses only one core
+    if not run.has_style:
+        run.lanes.compute(lambda: check_style(run.tally))
+    run.has_style = True
 
 
 def check_style(tally):
@@ -248,18 +266,22 @@ def check_style(tally):
 def house(run):
     """style, shellcheck, eslint, files alone, clang-tidy"""
     style(run)
-    run.lanes.beside(lambda: script_lint.check(lint.files(""), run.tally))
+    run.lanes.compute(lambda: script_lint.check(lint.files(""), run.tally))
+    run.later.append(lambda: check_house(run))
+
+
+def check_house(run):
     # Only the compile commands of this build are used. Nothing is built with them.
     build = Build("house", "clang++-19", ["-Dbuildtype=debugoptimized", "-Dfuzz=true"],
                   together=False)
     if run.has_built(build, build.configure(run.options.jobs)):
         lint.everything_is_compiled(build, run.tally)
-        check_cpp(build, run.options, run.tally)
+        check_cpp(build, run.options, run.lanes)
 
 
-def check_cpp(build, options, tally):
+def check_cpp(build, options, lanes):
     """Checks the C++ files that have changed since the mark, and moves the mark if all is well."""
-    mark, head = lint_mark.MARK, lint_mark.MARK.clean_head()
+    mark, head, tally = lint_mark.MARK, lint_mark.MARK.clean_head(), lanes.tally
     try:
         commit = None if options.long else mark.commit()
         changed = lint_mark.changed_files(commit) if commit else set(lint.files(".cc", ".h"))
@@ -269,13 +291,17 @@ def check_cpp(build, options, tally):
         tally.fail("house: mark", "it cannot tell what changed", str(error))
         return
     ran = [lint.files_alone(build, options, tally, commit),
-           clang_tidy.check(build, options, tally, changed, commit)]
+           clang_tidy.check(build, options, lanes, changed, commit)]
     if all(ran) and (options.long or mark.differing(commit)) and mark.record(head, "; ".join(ran)):
         say(f"  {mark.path} now names this commit. Commit it, to spare the next run the work.")
 
 
 def arm64(run):
     """g++ for arm64, under qemu: unit tests, and a cluster with nodes of both architectures"""
+    run.later.append(lambda: check_arm64(run))
+
+
+def check_arm64(run):
     build = release_build(run.options)
     if not run.has_built(build, build.configure(run.options.jobs)) or \
             not run.compile(build, ["coterie-node", "coterie", "cluster-admin"]):

@@ -21,7 +21,7 @@ sim_cluster = executable('sim_cluster', 'programs/cluster_main.cc', implicit_inc
 # totals.cc has the floors. This test takes the longest, so it begins first and uses one core.
 test('sim cluster', sim_cluster,
   args: ['--seeds', '1000', '--hours', '22', '--floors', '--calm', '--small', '12', '--jobs', '1'],
-  suite: 'sim', timeout: 900, priority: 100)
+  suite: 'sim', timeout: 900)
 test('sim cluster registers', sim_cluster,
   args: ['--registers', '--seeds', '60', '--small', '3', '--first', '5001'], suite: 'sim',
   timeout: 300)

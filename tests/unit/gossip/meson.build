@@ -6,4 +6,4 @@ test('unit gossip', executable('unit_gossip',
   'packet_test.cc', 'parts_test.cc', 'peer_clocks_test.cc', 'seal_test.cc', 'wide_area_test.cc',
   'encryption/cipher_test.cc', 'encryption/key_set_test.cc',
   implicit_include_directories: false, override_options: unit_options, link_with: gossip_world,
-  dependencies: [unit_main, gossip]), timeout: 300, priority: 90)
+  dependencies: [unit_main, gossip]), timeout: 300)

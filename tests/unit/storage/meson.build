@@ -18,7 +18,7 @@ unit_storage = executable('unit_storage',
   'table/prefetch_pool_test.cc',
   implicit_include_directories: false, override_options: unit_options,
   dependencies: [unit_main, redis_formats, storage_fakes, lmdb, env])
-test('unit storage', unit_storage, timeout: 600, priority: 60)
+test('unit storage', unit_storage, timeout: 600)
 
 # This test has threads, for the thread sanitizer.
 test('unit storage threads', executable('unit_storage_threads', 'forgetful_disk.cc',
