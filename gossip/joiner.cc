@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "base/backoff.h"
 #include "base/limits.h"
 
 namespace coterie::gossip {
@@ -25,7 +26,7 @@ void Joiner::add_seeds(Instant now, const std::vector<Address>& seeds) {
   for (const Address& address : seeds) {
     if (address == core_.self().address || seeds_.size() >= limits::gossip_seeds) continue;
     if (std::ranges::count(seeds_, address, &Seed::address) != 0) continue;
-    seeds_.push_back({.address = address, .next = now, .backoff = core_.settings.join_retry_least});
+    seeds_.push_back({.address = address, .next = now});
   }
   // Shuffle the seeds, so that nodes with the same list do not all ask the same few seeds first.
   for (std::size_t left = seeds_.size(); left > limits::gossip_seeds_at_once; --left) {
@@ -46,7 +47,7 @@ std::vector<Address> Joiner::due(Instant now) {
   for (Seed& seed : seeds_) {
     if (seed.next > now) continue;
     if (is_reached(seed)) {
-      seed.backoff = core_.settings.join_retry_least;
+      seed.tries = 0;
       // Checking whether a seed is a live member scans all members. To limit that cost, check each
       // seed less often when there are many seeds.
       const auto slower = static_cast<std::int64_t>(1 + seeds_.size() / unscaled_members);
@@ -60,8 +61,8 @@ std::vector<Address> Joiner::due(Instant now) {
       continue;
     }
     out.push_back(seed.address);
-    seed.next = now + jittered(seed.backoff);
-    seed.backoff = std::min<Duration>(2 * seed.backoff, core_.settings.join_retry_most);
+    const Backoff backoff{core_.settings.join_retry_least, core_.settings.join_retry_most};
+    seed.next = now + jittered(backoff.doubled(seed.tries++));
   }
   if (next_push_pull_ <= now) {
     next_push_pull_ = now + push_pull_interval();

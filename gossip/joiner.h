@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <vector>
 
 #include "base/address.h"
@@ -29,8 +30,8 @@ class Joiner {
   struct Seed {
     Address address;
     Instant next;
-    Duration backoff{};
-    NodeId node{};  // the node that last answered at this address
+    std::uint32_t tries = 0;  // since the seed was last reached
+    NodeId node{};            // the node that last answered at this address
   };
 
   [[nodiscard]] bool is_reached(const Seed& seed) const;

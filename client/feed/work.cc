@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/backoff.h"
 #include "base/hash.h"
 
 namespace coterie::client::feed {
@@ -21,15 +22,14 @@ void Memory::put(std::uint64_t name, std::uint64_t value) {
 }
 
 void Tries::on_failure(Error error, Instant now) {
-  next = now + std::min(limits::feed_pause_least * (1 << std::min(failures, 16U)),
-                        limits::feed_pause_most);
+  next = now + Backoff{limits::feed_pause_least, limits::feed_pause_most}.doubled(failures);
   last_error = std::move(error);
   ++failures;
 }
 
 std::chrono::milliseconds Tries::patience() const {
-  return std::min(limits::feed_patience_least * (1 << std::min(failures, 16U)),
-                  limits::feed_patience_most);
+  constexpr Backoff timeouts{limits::feed_patience_least, limits::feed_patience_most};
+  return std::chrono::floor<std::chrono::milliseconds>(timeouts.doubled(failures));
 }
 
 void Work::note_answer(const Result<Bytes>& body) {

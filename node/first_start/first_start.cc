@@ -9,6 +9,7 @@
 #include <system_error>
 #include <utility>
 
+#include "base/backoff.h"
 #include "base/lifeline.h"
 #include "base/wire/file_index.h"
 #include "node/accounts/passwords.h"
@@ -21,7 +22,7 @@ namespace coterie::first_start {
 namespace {
 
 constexpr Duration look_interval = std::chrono::milliseconds(20);
-constexpr Duration longest_pause = std::chrono::seconds(2);
+constexpr Backoff step_backoff{.least = look_interval, .most = std::chrono::seconds(2)};
 /// A step is repeated if its answer has not come after this time.
 constexpr Duration step_time = std::chrono::seconds(30);
 /// After this time, the node logs why it waits.
@@ -192,8 +193,8 @@ class Steps {
   }
 
   void end_step(const Result<void>& done, std::string_view made) {
-    pause_ = done ? look_interval : std::min(2 * pause_, longest_pause);
-    next_step_ = shard_.clock().now() + pause_;
+    failed_steps_ = done ? 0 : failed_steps_ + 1;
+    next_step_ = shard_.clock().now() + step_backoff.doubled(failed_steps_);
     if (!done) reason_ = std::string(name(done.error().code)) + ": " + done.error().message;
     if (!done || made.empty()) return;
     has_made_something_ = true;
@@ -218,7 +219,7 @@ class Steps {
   service::LocalClient& requests_;
   Instant began_;
   Instant next_step_;
-  Duration pause_ = look_interval;
+  unsigned failed_steps_ = 0;  // since the last success
   std::string reason_ = "the cluster has not answered yet";
   bool needs_buckets_;
   bool saw_no_file_store_ = false;

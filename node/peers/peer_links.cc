@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/backoff.h"
 #include "base/limits.h"
 #include "base/wire/codec.h"
 #include "base/wire/feature_bits.h"
@@ -13,8 +14,7 @@
 namespace coterie {
 namespace {
 
-constexpr auto back_off_least = std::chrono::milliseconds(50);
-constexpr auto back_off_most = std::chrono::seconds(2);
+constexpr Backoff link_backoff{std::chrono::milliseconds(50), std::chrono::seconds(2)};
 /// How long a connection may be silent before it is closed and opened again.
 /// - `silence_of_dead` applies if gossip reports the node as dead.
 /// - `silence_of_asked` applies if a request is unanswered. It is the longer limit, because a slow
@@ -608,8 +608,7 @@ void PeerLinks::lose(const Target& target, Link& link) {
   if (std::exchange(link.is_trial, false)) {
     link.trial_at = after(trial_pause);
   } else {
-    const auto doubled = back_off_least * (1U << std::min(link.losses++, 6U));
-    link.retry_at = after(std::min<Duration>(doubled, back_off_most));
+    link.retry_at = after(link_backoff.doubled(link.losses++));
   }
   look_by(due(target, link));
   lost_.push_back(target);

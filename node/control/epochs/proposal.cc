@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "base/backoff.h"
 #include "base/limits.h"
 #include "node/control/epochs/vote_messages.h"
 
@@ -149,10 +150,8 @@ void Proposal::further() {
 /// interrupting each other forever.
 void Proposal::pause() {
   if (pause_timer_ != TimerId{}) return;
-  const Duration longest =
-      std::min<Duration>(limits::epoch_round_pause_most,
-                         limits::epoch_round_pause_least * (1U << std::min(lost_rounds_, 10U)));
-  ++lost_rounds_;
+  constexpr Backoff backoff{limits::epoch_round_pause_least, limits::epoch_round_pause_most};
+  const Duration longest = backoff.doubled(lost_rounds_++);
   const auto wait = Duration{1 + random_.below(static_cast<std::uint64_t>(longest.count()))};
   pause_timer_ = env_.timers.start(wait, [this] {
     pause_timer_ = {};

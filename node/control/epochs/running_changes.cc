@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "base/backoff.h"
 #include "base/limits.h"
 
 namespace coterie {
@@ -91,8 +92,8 @@ void RunningChanges::drive() {
   const auto rank = driving_rank(*seams_.members.epoch(), seams_.members.self(), alive);
   ask_for_evidence(alive);
   take_further(rank);
-  const auto slower = std::min<std::size_t>(rank, 5);
-  drive_in(limits::change_poll * (1U << slower));
+  constexpr Backoff by_rank{limits::change_poll, 32 * limits::change_poll};
+  drive_in(by_rank.doubled(static_cast<std::uint32_t>(rank)));
 }
 
 void RunningChanges::ask_for_evidence(const std::vector<NodeId>& alive) {
@@ -134,10 +135,8 @@ void RunningChanges::take_further(std::size_t rank) {
   if (next == nullptr) return ready_since_.reset();
   if (!ready_since_) ready_since_ = now;
   Duration pause = limits::change_take_over * static_cast<std::int64_t>(rank);
-  if (failures_ > 0) {
-    pause += std::min<Duration>(limits::change_retry_most,
-                                limits::change_retry_least * (1U << std::min(failures_, 8U)));
-  }
+  constexpr Backoff retries{limits::change_retry_least, limits::change_retry_most};
+  if (failures_ > 0) pause += retries.doubled(failures_);
   if (now < *ready_since_ + pause) return;
   if (seams_.decisions.is_busy()) return;
   const auto number = next->number().number;

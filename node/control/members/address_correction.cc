@@ -6,18 +6,18 @@
 #include <memory>
 #include <utility>
 
+#include "base/backoff.h"
 #include "ring/transition/entries.h"
 
 namespace coterie {
 namespace {
 
-constexpr auto pause_least = std::chrono::seconds(3);
-constexpr unsigned doublings_most = 5;
+constexpr Backoff correction_backoff{std::chrono::seconds(3), std::chrono::seconds(96)};
 
 }  // namespace
 
 void AddressCorrection::start() {
-  not_before_ = seams_.clock.now() + pause_least;
+  not_before_ = seams_.clock.now() + correction_backoff.least;
 }
 
 void AddressCorrection::look() {
@@ -26,7 +26,7 @@ void AddressCorrection::look() {
   if (seams_.members.epoch()->member(seams_.members.self())->address == address_) return;
   // Several nodes may get new addresses at once. A random pause keeps them from proposing their
   // epochs at the same time.
-  const Duration pause = pause_least * (1U << std::min(failures_, doublings_most));
+  const Duration pause = correction_backoff.doubled(failures_);
   not_before_ = now + pause + Duration(random_.below(static_cast<std::uint64_t>(pause.count())));
   propose();
 }

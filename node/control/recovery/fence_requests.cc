@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/backoff.h"
 #include "ring/transition/entries.h"
 
 namespace coterie {
@@ -14,8 +15,7 @@ namespace {
 /// that one fence serves many.
 constexpr auto fence_refill_patience = std::chrono::minutes(2);
 /// The pause after a proposal doubles each time, so that a failing disk causes no flood of epochs.
-constexpr auto fence_pause_least = std::chrono::seconds(2);
-constexpr unsigned fence_doublings_most = 5;
+constexpr Backoff fence_backoff{std::chrono::seconds(2), std::chrono::seconds(64)};
 /// After this long without a proposal, the pause begins at its least again.
 constexpr auto fence_calm = std::chrono::minutes(2);
 
@@ -73,7 +73,7 @@ void FenceRequests::set_obstacle(std::optional<std::string> obstacle) {
 void FenceRequests::propose(const std::vector<PartitionId>& partitions) {
   const Instant now = seams_.clock.now();
   if (now > not_before_ + fence_calm) recent_ = 0;
-  not_before_ = now + fence_pause_least * (1U << std::min(recent_++, fence_doublings_most));
+  not_before_ = now + fence_backoff.doubled(recent_++);
 
   const Epoch& epoch = *seams_.members.epoch();
   std::vector<Handover> handovers;

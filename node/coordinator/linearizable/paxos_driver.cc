@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/backoff.h"
 #include "base/hash.h"
 #include "base/limits.h"
 #include "base/transaction_limits.h"
@@ -14,9 +15,8 @@ namespace {
 /// Returns how long to wait after a failed ballot. Each coordinator waits for a different time.
 /// Otherwise, two of them could keep interrupting each other with higher ballots.
 Duration pause_after(unsigned rounds_lost, RunId self, BytesView key) {
-  const auto most =
-      std::min<Duration>(std::chrono::milliseconds(1) * (1U << std::min(rounds_lost, 10U)),
-                         limits::register_rest_most);
+  constexpr Backoff backoff{std::chrono::milliseconds(1), limits::register_rest_most};
+  const Duration most = backoff.doubled(rounds_lost);
   const std::uint64_t random = hash64(key, self.value + rounds_lost);
   return Duration(1 + random % static_cast<std::uint64_t>(most.count()));
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/backoff.h"
 #include "client/core/lock_rules.h"
 
 namespace coterie::tool {
@@ -11,8 +12,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::size_t complaints_most = 10;
-constexpr Duration pause_least = 50ms;
-constexpr Duration pause_most = 1s;
+constexpr Backoff record_backoff{.least = 50ms, .most = 1s};
 
 std::string queue_name(const FileRecord& record) {
   return std::to_string(record.key.size()) + ":" + record.key + record.sort_key;
@@ -106,8 +106,7 @@ void RecordFlow::failed(Job& job, const Error& error) {
   const bool may_pass = client::may_pass(error);
   if (may_pass && !is_stopped_ &&
       (is_limited || options_.patience.lasts(now - job.first_failure))) {
-    const Duration doubled = pause_least * (1U << std::min(job.failures - 1, 10U));
-    const Duration pause = std::max<Duration>(std::min(doubled, pause_most),
+    const Duration pause = std::max<Duration>(record_backoff.doubled(job.failures - 1),
                                               std::chrono::milliseconds(error.retry_after_ms));
     later_.emplace(now + pause, job.id);
     if (is_limited) job.first_failure = now + pause;

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "base/backoff.h"
 #include "base/limits.h"
 #include "base/redis_limits.h"
 #include "node/shard/sizes/limits.h"
@@ -47,8 +48,8 @@ void KeyCount::on_survey(Count& count, const std::vector<sizes::BucketCount>& bu
     if (count.partitions[i].doubt != sizes::Doubt::none) count.partitions[i] = found.partitions[i];
   }
   if (choose_unread(count) || count.surveys == limits::survey_tries) return walk(count);
-  count.next_survey.set(context_.clock.now() +
-                        limits::survey_first_retry * (1 << (count.surveys - 1)));
+  constexpr Backoff backoff{.least = limits::survey_first_retry, .most = Duration::max()};
+  count.next_survey.set(context_.clock.now() + backoff.doubled(count.surveys - 1));
 }
 
 /// Chooses the partitions to read, and adds up the keys of the others. Returns false if another
