@@ -1,7 +1,7 @@
 # The headers of the client library, and the files by which pkg-config and CMake find it.
 includedir = get_option('prefix') / get_option('includedir')
-meson.add_install_script(public_headers_script, meson.project_source_root(), includedir / 'coterie',
-  install_tag: 'devel')
+meson.add_install_script(public_headers_script, meson.project_source_root(), meson.project_build_root(),
+  includedir / 'coterie', install_tag: 'devel')
 # The old way to include, "client/client.h", works where no other directory has a file of that name.
 import('pkgconfig').generate(
   name: 'coterie', description: 'Client of Coterie, a Dynamo-style storage cluster',
@@ -47,8 +47,7 @@ documents = get_option('datadir') / 'doc/coterie'
 install_data('../README.md', '../CONTRIBUTING.md', '../LICENSE', install_dir: documents)
 install_data('../client/examples/example.cc', '../client/examples/coordination_example.cc',
   install_dir: documents / 'client/examples')
-install_data('../base/wire/messages.fbs', '../base/wire/control_messages.fbs',
-  install_dir: documents / 'base/wire')
+install_data(wire_schemas, install_dir: documents / 'base/wire')
 install_subdir('../docs', install_dir: documents, exclude_directories: ['man'])
 install_subdir('../configs/three-machines', install_dir: documents / 'configs')
 install_data('../configs/one.toml', '../configs/two.toml', '../configs/three.toml',

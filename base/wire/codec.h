@@ -13,6 +13,7 @@
 #include "base/wire/messages_registers.h"
 #include "base/wire/messages_sites.h"
 #include "base/wire/messages_snapshots.h"
+#include "base/wire/snapshot_copies.h"
 
 namespace coterie::wire {
 
@@ -23,7 +24,7 @@ struct Envelope {
 };
 
 /// Encodes a message as a whole frame, header and body. `T` is the struct of a table that has a
-/// `kind` in messages.fbs; other types do not link. encode() does not check limits, because the
+/// `kind` in the schema; other types do not link. encode() does not check limits, because the
 /// receiver refuses a message that exceeds them. It only cuts the text of an error to
 /// limits::error_message_bytes.
 template <class T>

@@ -2,6 +2,8 @@
 
 #include <control_messages_generated.h>
 #include <messages_generated.h>
+#include <messages_kinds.h>
+#include <peer_messages_generated.h>
 
 #include <cstdint>
 #include <cstring>
@@ -35,54 +37,13 @@ template <class T>
          evidence.hints == 0;
 }
 
-// The first and the last value of each enum that this build accepts.
-constexpr auto known_values(Role) {
-  return std::pair(Role::client, Role::control);
-}
-constexpr auto known_values(Durability) {
-  return std::pair(Durability{}, Durability::interval);
-}
-constexpr auto known_values(Sloppy) {
-  return std::pair(Sloppy{}, Sloppy::no);
-}
-constexpr auto known_values(Liveness) {
-  return std::pair(Liveness::alive, Liveness::left);
-}
-constexpr auto known_values(TreeState) {
-  return std::pair(TreeState{}, TreeState::refused);
-}
-constexpr auto known_values(RecordState) {
-  return std::pair(RecordState{}, RecordState::damaged);
-}
-constexpr auto known_values(Purging) {
-  return std::pair(Purging::erase, Purging::fold);
-}
+// The first and the last value of each enum that this build accepts. messages_kinds.h has these
+// functions for the enums of the schema.
 constexpr auto known_values(RangeShape) {
   return std::pair(RangeShape{}, RangeShape::count);
 }
-constexpr auto known_values(TermType) {
-  return std::pair(TermType{}, TermType::word);
-}
-constexpr auto known_values(ValueType) {
-  return std::pair(ValueType{}, ValueType::map);
-}
-constexpr auto known_values(NodeStanding) {
-  return std::pair(NodeStanding::waiting, NodeStanding::former);
-}
-constexpr auto known_values(EpochVerdict) {
-  return std::pair(EpochVerdict::granted, EpochVerdict::behind);
-}
-constexpr auto known_values(SnapshotAction) {
-  return std::pair(SnapshotAction::greet, SnapshotAction::drop);
-}
-constexpr auto known_values(SnapshotPart) {
-  return std::pair(SnapshotPart::page, SnapshotPart::decision);
-}
 constexpr auto known_values(ErrorReason) {
   return std::pair(ErrorReason::none, ErrorReason{255});
-}
-constexpr auto known_values(Broadcast::Topic) {
-  return std::pair(Broadcast::Topic{}, Broadcast::Topic{255});
 }
 
 /// Copies fields from a verified FlatBuffers table into a message's struct, and checks them. It

@@ -2,6 +2,7 @@
 
 #include <control_messages_generated.h>
 #include <messages_generated.h>
+#include <peer_messages_generated.h>
 
 #include <algorithm>
 #include <array>

@@ -16,7 +16,7 @@
 #include "base/wire/fields.h"
 #include "base/wire/frame_builder.h"
 
-/// Defines encode() and decode() in terms of the code that generate_codec.py writes. Only that code
+/// Defines encode() and decode() in terms of the code that generate_cpp.py writes. Only that code
 /// includes this header. For each table of the schema, it has a Mapping<fb::Table> with:
 /// - read(table, message, fields), which fills the struct `message` and checks it;
 /// - write(frame, message), which adds the table to a FrameBuilder;

@@ -19,7 +19,7 @@ inline constexpr std::uint8_t tree_depth_most = 6;
 inline constexpr std::uint8_t tree_level_most = tree_depth_most - 1;
 inline constexpr std::size_t tree_children = 16;
 
-/// The checks that need more than a limit. The attributes `rule` and `entry_rule` in messages.fbs
+/// The checks that need more than a limit. The attributes `rule` and `entry_rule` in the schema
 /// name them. A rule sees the fields that have been read so far, and runs even after an error.
 namespace rules {
 

@@ -4,7 +4,7 @@
 #include "base/check.h"
 #include "base/wire/backup.h"
 #include "base/wire/file_index.h"
-#include "base/wire/messages_snapshots.h"
+#include "base/wire/snapshot_copies.h"
 
 using namespace coterie;
 

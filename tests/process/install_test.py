@@ -54,6 +54,7 @@ PROMISED = """
     /usr/share/doc/coterie/README.md
     /usr/share/doc/coterie/base/wire/control_messages.fbs
     /usr/share/doc/coterie/base/wire/messages.fbs
+    /usr/share/doc/coterie/base/wire/peer_messages.fbs
     /usr/share/doc/coterie/client/examples/coordination_example.cc
     /usr/share/doc/coterie/client/examples/example.cc
     /usr/share/doc/coterie/configs/four.toml

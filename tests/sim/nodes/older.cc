@@ -6,8 +6,8 @@
 namespace coterie::sim {
 namespace {
 
-/// The number of the field `is_repair` in ReplicaWrite (base/wire/messages.fbs). An older version
-/// of the program knows neither this field nor the later ones.
+/// The number of the field `is_repair` in ReplicaWrite (base/wire/peer_messages.fbs). An older
+/// version of the program knows neither this field nor the later ones.
 constexpr std::size_t first_newer_field = 4;
 
 /// Removes the fields from `first_newer_field` on from a message. In FlatBuffers, a table has a
