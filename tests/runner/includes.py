@@ -6,14 +6,15 @@ An unchanged file can only break if its headers stop declaring something that it
 import collections
 import dataclasses
 import functools
-import os
 import pathlib
 import re
 from collections.abc import Callable
 
 from tests.tidy import cpp
 
-from .marks import git, moves_since, read
+from . import generated
+from .generated import read
+from .marks import git, moves_since
 
 PRECOMPILED = {target for _, _, target in
                cpp.includes(pathlib.Path(__file__).with_name("usual_headers").read_text())}
@@ -64,16 +65,18 @@ class Tree:
 def old_text(differing: set[str], commit: str, moves: dict[str, str], name: str) -> str:
     """Returns what the file held at the commit, as if all files had had today's names."""
     if name not in differing:
-        return read(name) if os.path.exists(name) else ""
+        return read(name)
     old_name = next((old for old, new in moves.items() if new == name), name)
     return re.sub(r'(?<=^#include ")[^"]+', lambda header: moves.get(header[0], header[0]),
-                  git("show", f"{commit}:{old_name}") or "", flags=re.M)
+                  git("show", f"{commit}:{old_name}") or generated.headers(commit).get(name, ""),
+                  flags=re.M)
 
 
 def at_risk(names: list[str], differing: set[str], commit: str) -> list[str]:
     """Returns those of the files whose code differs from the commit, or may use a declaration that
     their headers had at the commit and have lost."""
-    new = Tree(lambda name: read(name) if os.path.exists(name) else "")
+    differing = differing | generated.differing(commit)
+    new = Tree(read)
     old = Tree(functools.partial(old_text, differing, commit, moves_since(commit)))
 
     def has_lost(name: str) -> bool:
@@ -81,7 +84,7 @@ def at_risk(names: list[str], differing: set[str], commit: str) -> list[str]:
         if not before & differing:
             return False
         now = new.headers_of(name)
-        if any(not os.path.exists(header) for header in now & differing):
+        if any(not read(header) for header in now & differing):
             return True
         kept = new.declared(now)
         words = set(WORD.findall(cpp.without_comments(read(name))))

@@ -8,6 +8,7 @@ import os
 
 from tests.tidy import cpp
 
+from . import generated
 from .marks import Mark, UnusableMark, git, is_in_history, read
 
 CONFIG = ".clang-tidy"
@@ -46,8 +47,8 @@ def headers_of(name, included):
     """Returns our headers that a file includes, also indirectly. `included` keeps the results."""
     if name not in included:
         included[name] = set()
-        for _, quote, target in cpp.includes(read(name)):
-            if quote == '"' and os.path.exists(target):
+        for _, quote, target in cpp.includes(generated.read(name)):
+            if quote == '"' and (os.path.exists(target) or target in generated.headers()):
                 included[name] |= {target} | headers_of(target, included)
     return included[name]
 

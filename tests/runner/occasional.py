@@ -4,6 +4,7 @@ MARK names a commit at which all of it has passed. ./check --long ignores the ma
 
 import os
 
+from . import generated
 from .lint_mark import headers_of
 from .marks import ForgedMark, Mark, UnusableMark, git
 
@@ -35,7 +36,9 @@ class Changes:
         self.refusal = None  # why the mark is a fault of the tree
         try:
             if not is_long:
-                self.names, self.is_all = MARK.differing(MARK.commit()), False
+                commit = MARK.commit()
+                self.names = MARK.differing(commit) | generated.differing(commit)
+                self.is_all = False
         except ForgedMark as error:
             self.refusal = str(error)
         except UnusableMark:

@@ -14,7 +14,7 @@ import types
 import unittest
 from unittest import mock
 
-from . import (clang_tidy, costs, demo_build, fuzzing, includes, lint, lint_mark, marks,
+from . import (clang_tidy, costs, demo_build, fuzzing, generated, includes, lint, lint_mark, marks,
                occasional, script_lint, seconds, stages)
 from .build import Build, Test, make_units_relative
 from .counting import count, count_planted
@@ -196,6 +196,9 @@ class Running(unittest.TestCase):
         said = stages.left_out({"unit s3", "unit gossip", "sim x sees y"}, ["first", "style"])
         for words in ("--full", "unit tests: gossip, s3", "1 tests with planted", "stage tsan"):
             self.assertIn(words, said)
+
+    def test_the_generated_headers_are_found(self):
+        self.assertIn("\nstruct ", generated.read("base/wire/messages.h"))
 
     def test_the_paths_of_occasional_tests_exist(self):
         for paths in occasional.TESTS.values():
@@ -557,6 +560,16 @@ class Includes(InRepository):
         self.commit({"new/a.h": "int a;\n", "b.h": '#include "new/a.h"\n'})
         self.assertEqual(includes.at_risk(lint.files(".cc", ".h"),
                                           lint_mark.MARK.differing("HEAD~"), "HEAD~"), ["c.cc"])
+
+    def test_a_change_of_the_schema_reaches_the_users_of_the_generated_header(self):
+        self.commit({"base/wire/meson.build": "'m.fbs' custom_target('wire code', output: ['m.h'])",
+                     "base/wire/generate_cpp.py": "import shutil; shutil.copy('m.fbs', 'm.h')",
+                     "base/wire/m.fbs": '#include "a.h"\nstruct Item {\n};\n',
+                     "b.cc": '#include "base/wire/m.h"\n',
+                     "c.cc": '#include "base/wire/m.h"\nItem item;\n'})
+        self.write({"base/wire/m.fbs": '#include "a.h"\n'})
+        self.assertEqual(includes.at_risk(["b.cc", "c.cc"], set(), "HEAD"), ["c.cc"])
+        self.assertEqual(lint_mark.headers_of("b.cc", {}), {"base/wire/m.h", "a.h"})
 
     def test_a_file_is_compiled_if_its_header_is_gone(self):
         os.remove("a.h")
