@@ -95,7 +95,7 @@ void Coordinator::on_local_durable(Tag tag, const Now& now) {
   const TagParts parts = split(tag);
   switch (parts.kind) {
     case Kind::put:
-      return puts_.on_vote(parts, parts_.self, now);
+      return puts_.replication().on_vote(parts, parts_.self, now);
     case Kind::get:
       return gets_.on_local_durable(parts, now);
     case Kind::scan:
@@ -111,7 +111,7 @@ void Coordinator::on_reply(Tag tag, NodeId from, const wire::ReplicaWriteReply&,
   // Only on_local_durable() confirms writes to this node's own log. A peer that claims to be this
   // node is ignored.
   if (from == parts_.self) return;
-  if (parts.kind == Kind::put) return puts_.on_vote(parts, from, now);
+  if (parts.kind == Kind::put) return puts_.replication().on_vote(parts, from, now);
   if (parts.kind == Kind::get && parts.purpose == Purpose::repair) {
     gets_.on_repaired(parts, from, now);
   }
@@ -146,7 +146,7 @@ void Coordinator::on_error(Tag tag, NodeId from, const Error& error, const Now& 
   if (from == parts_.self) return;
   switch (parts.kind) {
     case Kind::put:
-      return puts_.on_refusal(parts, from, error, now);
+      return puts_.replication().on_refusal(parts, from, error, now);
     case Kind::get:
       return gets_.on_error(parts, from, error, now);
     case Kind::scan:
@@ -157,14 +157,14 @@ void Coordinator::on_error(Tag tag, NodeId from, const Error& error, const Now& 
 }
 
 void Coordinator::on_peer_lost(NodeId peer, const Carried& carried, const Now& now) {
-  puts_.on_peer_lost(peer, carried, now);
+  puts_.replication().on_peer_lost(peer, carried, now);
   gets_.on_peer_lost(peer, carried, now);
   scans_.on_peer_lost(peer, carried, now);
   applies_.on_peer_lost(peer, carried, now);
 }
 
 void Coordinator::on_ring(const Now& now) {
-  puts_.on_ring(now);
+  puts_.replication().on_ring(now);
   gets_.on_ring(now);
   scans_.on_ring(now);
   applies_.on_ring(now);
@@ -185,7 +185,8 @@ void Coordinator::on_time(const Now& now) {
     const bool is_hedge = parts.purpose == Purpose::hedge || parts.purpose == Purpose::overdue;
     switch (parts.kind) {
       case Kind::put:
-        is_hedge ? puts_.on_late(parts.operation, now) : puts_.on_deadline(parts.operation, now);
+        is_hedge ? puts_.replication().on_late(parts.operation, now)
+                 : puts_.replication().on_deadline(parts.operation, now);
         break;
       case Kind::get:
         is_hedge ? gets_.on_hedge(parts, now) : gets_.on_deadline(parts.operation, now);
@@ -201,7 +202,7 @@ void Coordinator::on_time(const Now& now) {
 }
 
 std::size_t Coordinator::operations() const {
-  return puts_.size() + gets_.size() + scans_.size() + applies_.size();
+  return puts_.replication().size() + gets_.size() + scans_.size() + applies_.size();
 }
 
 }  // namespace coterie::coordinator

@@ -111,8 +111,8 @@ class Coordinator {
   void on_reply(Tag tag, NodeId from, const wire::RegisterPrepareReply& reply, const Now& now);
   void on_error(Tag tag, NodeId from, const Error& error, const Now& now);
   /// Handles a relay's news that an owner cannot be reached, and that the relay has a hint for it.
-  void on_hinted(Tag tag, Puts::Hinted hinted, const Now& now) {
-    puts_.on_hinted(split(tag), hinted, now);
+  void on_hinted(Tag tag, Replication::Hinted hinted, const Now& now) {
+    puts_.replication().on_hinted(split(tag), hinted, now);
   }
   /// Treats the unanswered requests on a lost connection to `peer` as failed. `carried` says which
   /// partitions used that connection.
@@ -120,7 +120,7 @@ class Coordinator {
   /// Stops counting on `peer` in the Paxos rounds that another owner has refused. Also resends
   /// the puts that `peer` may have had to relay.
   void on_peer_silent(NodeId peer, const Carried& carried, const Now& now) {
-    puts_.bypass(peer, carried);
+    puts_.replication().bypass(peer, carried);
     applies_.on_peer_silent(peer, carried, now);
   }
 
@@ -154,7 +154,9 @@ class Coordinator {
   [[nodiscard]] std::size_t operations() const;
   /// Returns the time of the oldest answered put that still waits for its first vote from another
   /// site, or Instant::max().
-  [[nodiscard]] Instant oldest_unconfirmed() const { return puts_.oldest_unconfirmed(); }
+  [[nodiscard]] Instant oldest_unconfirmed() const {
+    return puts_.replication().oldest_unconfirmed();
+  }
 
  private:
   Parts parts_;

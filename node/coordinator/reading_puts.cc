@@ -25,22 +25,15 @@ void ReadingPuts::start(const Puts::Start& start, const Now& now) {
       (!start.bucket.is_merging() && has_all_floors(start, now))) {
     return puts_.start(start, now);
   }
-  const auto refuse = [&](const Error& error) {
-    ++parts_.counters.failed;
-    parts_.outbox.fail(start.client, error);
-  };
   if (start.put.is_change && start.put.is_retry && !is_planted("retry runs again")) {
-    ++parts_.counters.unknown;
-    return refuse({.code = ErrorCode::unknown_outcome,
-                   .message = "the change may or may not have been executed, and this node does "
-                              "not know its first attempt; read the key"});
+    return puts_.replication().refuse(
+        start.client,
+        {.code = ErrorCode::unknown_outcome,
+         .message = "the change may or may not have been executed, and this node does "
+                    "not know its first attempt; read the key"});
   }
   const auto id = waiting_.take(parts_.options.operations);
-  if (!id) {
-    return refuse({.code = ErrorCode::overloaded,
-                   .message = "this node has too many operations in progress; nothing was executed",
-                   .retry_after_ms = unavailable_retry_ms});
-  }
+  if (!id) return parts_.refuse(start.client, too_many_puts());
   Waiting& waiting = *waiting_.find(*id);
   waiting.client = start.client;
   waiting.deadline = start.deadline;

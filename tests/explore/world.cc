@@ -264,7 +264,7 @@ void World::store(Owner& owner, Records::Id incoming, Ops known, bool is_repair)
 }
 
 /// An owner has refused a write because of a purge. Sends it the coordinator's current record
-/// instead, as Puts::send_current does in a node, but only once for each owner.
+/// instead, as Replication::send_current does in a node, but only once for each owner.
 void World::send_current(const Message& refused, std::uint8_t purged) {
   Op& op = ops_[refused.op];
   Owner& owner = owners_[op.owner];

@@ -46,6 +46,11 @@ class Outbox {
                                            const wire::RegisterPrepare& message,
                                            Instant deadline) = 0;
 
+  /// Like send(), for one node. Returns true if the message was queued.
+  [[nodiscard]] bool send_to(const Target& target, const auto& message, Instant deadline) {
+    return send({&target, 1}, message, deadline) == 0;
+  }
+
   /// Like send(), but the owners in each other site get the write through one of them. `may_wait`
   /// says that the client does not need their answers. The coordinator may also get on_hinted(). If
   /// the relay fails, the other owners in its site never answer.

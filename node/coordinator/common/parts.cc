@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "node/coordinator/common/place_states.h"
 
 namespace coterie::coordinator {
 
@@ -15,6 +14,11 @@ namespace {
 constexpr Duration deadline_look = std::chrono::milliseconds(250);
 constexpr Duration overdue_least = std::chrono::milliseconds(80);
 }  // namespace
+
+void Parts::refuse(ClientHandle client, const Error& error) {
+  ++counters.failed;
+  outbox.fail(client, error);
+}
 
 bool Parts::may_hedge(const TagParts& timer, Instant now) {
   timers.add(
@@ -69,42 +73,13 @@ Owners owners_of(const Placement& placement, NodeId self) {
   return owners;
 }
 
-std::string count_in_words(const Owners& owners, const std::function<bool(std::size_t)>& counts) {
-  std::size_t of_owners = 0;
-  std::size_t of_fallbacks = 0;
-  for (std::size_t place = 0; place < owners.total; ++place) {
-    if (counts(place)) ++(owners.is_fallback(place) ? of_fallbacks : of_owners);
-  }
+std::string count_in_words(const Owners& owners, Places places) {
+  const int of_owners = std::popcount(places & owners.without_fallbacks());
+  const int of_fallbacks = std::popcount(places & owners.all()) - of_owners;
   std::string words = std::to_string(of_owners) + " of " + std::to_string(owners.count) + " owners";
-  if (of_fallbacks != 0)
-    words +=
-        " and " + std::to_string(of_fallbacks) + (of_fallbacks == 1 ? " fallback" : " fallbacks");
-  return words;
-}
-
-namespace {
-
-bool is_in_reach(const Placement& placement, const Owners& owners, std::size_t place) {
-  return owners.is_fallback(place) || place == owners.self ||
-         placement.owners[place].reach != Reach::none;
-}
-
-}  // namespace
-
-bool may_reach(transition::Needed w, const Placement& placement, const Owners& owners) {
-  transition::Places counted_on = 0;
-  for (std::size_t place = 0; place < owners.count; ++place) {
-    if (is_in_reach(placement, owners, place)) counted_on |= transition::Places{1} << place;
-  }
-  const auto quorum = transition::PlaceQuorum::of_write(owners.groups, w);
-  if (quorum.is_reached(counted_on)) return true;
-  return quorum.spare(counted_on) + owners.total - owners.count >= 0;
-}
-
-std::string in_reach_in_words(const Placement& placement, const Owners& owners) {
-  return count_in_words(owners,
-                        [&](std::size_t place) { return is_in_reach(placement, owners, place); }) +
-         " can be reached";
+  if (of_fallbacks == 0) return words;
+  return words + " and " + std::to_string(of_fallbacks) +
+         (of_fallbacks == 1 ? " fallback" : " fallbacks");
 }
 
 PlaceOrder read_order(const Placement& placement, const Owners& owners, const PeerLoad& load) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <functional>
@@ -16,6 +17,7 @@
 #include "node/coordinator/common/memory_gauge.h"
 #include "node/coordinator/common/outbox.h"
 #include "node/coordinator/common/peer_load.h"
+#include "node/coordinator/common/place_states.h"
 #include "node/coordinator/common/placement.h"
 #include "node/coordinator/common/slab.h"
 #include "node/coordinator/common/spread_versions.h"
@@ -105,6 +107,8 @@ struct Parts {
   SpreadVersions spread = {};
 
   [[nodiscard]] bool is_full() const { return held_bytes >= options.held_bytes; }
+  /// Answers a client with an error, and counts the failure.
+  void refuse(ClientHandle client, const Error& error);
   /// Sets a timer that makes the operation identified by `tag` check its deadline. If the deadline
   /// is far away, the timer fires earlier, and the operation calls watch() again. Most operations
   /// finish long before their deadline, so long timers would only pile up in the timer wheel.
@@ -135,6 +139,10 @@ class Answering {
 
 /// Empties a buffer for its next use. Frees its memory if it has grown large.
 void recycle(Bytes& buffer);
+
+[[nodiscard]] inline wire::Durability on_wire(Durability durability) {
+  return durability == Durability::commit ? wire::Durability::commit : wire::Durability::interval;
+}
 
 /// The kind of operation that a tag belongs to. A tag is a number that identifies an awaited reply.
 /// It consists, from the lowest bits up, of the kind, the purpose, the owner's index and the
@@ -206,6 +214,10 @@ struct Owners {
   /// Returns true if this node is an owner or a fallback. It is neither if it has stopped owning
   /// the partition since the request began.
   [[nodiscard]] bool has_self() const { return self < total; }
+  /// Returns the place of a node. The result is at least `total` if the node has none.
+  [[nodiscard]] std::size_t place_of(NodeId node) const {
+    return static_cast<std::size_t>(std::ranges::find(nodes, node) - nodes.begin());
+  }
   /// Returns the places of the owners and fallbacks for which `matches` is true.
   [[nodiscard]] transition::Places places_where(const auto& matches) const {
     transition::Places out = 0;
@@ -232,22 +244,22 @@ struct Owners {
 
 [[nodiscard]] Owners owners_of(const Placement& placement, NodeId self);
 
+/// Returns the operation that an answer belongs to. Returns null if the operation has ended, or if
+/// `from` is not the node that `tag` names.
+template <class Operation>
+[[nodiscard]] Operation* find_asker(Slab<Operation>& operations, const TagParts& tag, NodeId from) {
+  Operation* operation = operations.find(tag.operation);
+  if (operation == nullptr || tag.owner >= operation->owners.total) return nullptr;
+  return operation->owners.nodes[tag.owner] == from ? operation : nullptr;
+}
+
 struct Later {
   Placement placement;
   Owners owners;
 };
 
-/// Counts the nodes for which `counts` is true, and returns the result in words, such as "1 of 3
-/// owners and 1 fallback".
-[[nodiscard]] std::string count_in_words(const Owners& owners,
-                                         const std::function<bool(std::size_t)>& counts);
-
-/// Returns true if enough nodes can be reached for W. Fallbacks count if they may take an owner's
-/// place.
-[[nodiscard]] bool may_reach(transition::Needed w, const Placement& placement,
-                             const Owners& owners);
-/// Returns text for error messages that says how many nodes are reachable for a write.
-[[nodiscard]] std::string in_reach_in_words(const Placement& placement, const Owners& owners);
+/// Counts the nodes in `places`, in words such as "1 of 3 owners and 1 fallback".
+[[nodiscard]] std::string count_in_words(const Owners& owners, Places places);
 
 using PlaceOrder = std::array<std::uint8_t, places_most>;
 

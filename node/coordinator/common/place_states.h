@@ -11,6 +11,9 @@
 
 namespace coterie::coordinator {
 
+using transition::PlaceQuorum;
+using transition::Places;
+
 /// Returns the set that has only this place.
 [[nodiscard]] constexpr transition::Places only(std::size_t place) {
   return transition::Places{1} << place;

@@ -21,6 +21,10 @@ struct Now {
   bool is_clock_agreed = true;
 };
 
+[[nodiscard]] inline std::uint64_t milliseconds_of(WallTime time) {
+  return static_cast<std::uint64_t>(time.time_since_epoch().count());
+}
+
 /// An estimate of how likely an owner is to answer, based on gossip and connection state. The
 /// coordinator uses the estimate to choose which owners to ask first, and may use it to refuse a
 /// put before anything is executed. A wrong estimate costs time but never loses data.

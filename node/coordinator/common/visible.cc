@@ -11,12 +11,9 @@ namespace coterie::coordinator {
 
 namespace {
 
-std::uint64_t ms_of(WallTime now) {
-  return static_cast<std::uint64_t>(now.time_since_epoch().count());
-}
-
 bool is_seen(const Sibling& sibling, WallTime now) {
-  return !sibling.is_delete && (sibling.expires_ms == 0 || sibling.expires_ms > ms_of(now));
+  return !sibling.is_delete &&
+         (sibling.expires_ms == 0 || sibling.expires_ms > milliseconds_of(now));
 }
 
 wire::SiblingView view(const Sibling& sibling) {
@@ -28,7 +25,7 @@ wire::SiblingView view(const Sibling& sibling) {
 wire::SiblingViews visible(const Record& record, Resolver resolver, WallTime now, Bytes& room) {
   wire::SiblingViews seen;
   if (record.siblings.empty()) return seen;
-  if (resolver == Resolver::merge) return merging::shown_value(record, ms_of(now), room);
+  if (resolver == Resolver::merge) return merging::shown_value(record, milliseconds_of(now), room);
   if (resolver == Resolver::lww) {
     const auto winner = std::ranges::max_element(record.siblings, {}, [](const Sibling& sibling) {
       return std::tuple(sibling.timestamp, sibling.dot);
@@ -45,7 +42,7 @@ wire::SiblingViews visible(const Record& record, Resolver resolver, WallTime now
 
 wire::SiblingViews backed_up(const Record& record, Resolver resolver, WallTime now,
                              std::deque<Bytes>& room) {
-  if (resolver == Resolver::merge) return merging::all_values(record, ms_of(now), room);
+  if (resolver == Resolver::merge) return merging::all_values(record, milliseconds_of(now), room);
   return visible(record, resolver, now, room.emplace_back());
 }
 

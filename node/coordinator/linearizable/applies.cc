@@ -28,7 +28,7 @@ bool has_room_for_round(const Options& options, std::size_t round_bytes,
 
 void Applies::start(const Start& start, const Now& now) {
   ++parts_.counters.applies;
-  const auto refuse = [&](const Error& error) { refuse_call(parts_, start.client, error); };
+  const auto refuse = [&](const Error& error) { parts_.refuse(start.client, error); };
   if (start.deadline <= now.time) {
     return refuse({.code = ErrorCode::expired, .message = "the deadline has passed"});
   }
@@ -71,7 +71,7 @@ void Applies::add(BytesView key, Caller caller, registers::Call call, const Now&
       const Answering answering(parts_, caller.waits);
       Error refusal = MemoryGauge::refusal(10);
       if (has_room) refusal.message = "too many partition keys are in use at once";
-      return refuse_call(parts_, *caller.client, refusal);
+      return parts_.refuse(*caller.client, refusal);
     }
     known->second = *id;
     Round::Subject subject{.driver = *id,

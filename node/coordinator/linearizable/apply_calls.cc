@@ -16,10 +16,6 @@ constexpr std::chrono::milliseconds oldest_retry = limits::register_outcome_kept
 
 }  // namespace
 
-std::uint64_t milliseconds_of(WallTime time) {
-  return static_cast<std::uint64_t>(time.time_since_epoch().count());
-}
-
 Result<void> check_call(const Applies::Start& start) {
   const wire::Apply& apply = start.apply;
   const registers::Function& function = start.function;
@@ -85,11 +81,6 @@ wire::Apply retry_of(const registers::Call& call, BytesView key, const Now& now)
     out.not_after_ms = call.priority + static_cast<std::uint64_t>(oldest_retry.count());
   }
   return out;
-}
-
-void refuse_call(Parts& parts, ClientHandle client, const Error& error) {
-  ++parts.counters.failed;
-  parts.outbox.fail(client, error);
 }
 
 }  // namespace coterie::coordinator

@@ -210,7 +210,7 @@ void Driver::shed_reads() {
 void Driver::end(const Caller& caller, const Error& error) {
   --(caller.client ? shared_.calls : shared_.repairs);
   const Answering answering(parts_, caller.waits);
-  if (caller.client) refuse_call(parts_, *caller.client, error);
+  if (caller.client) parts_.refuse(*caller.client, error);
 }
 
 void Driver::close() {

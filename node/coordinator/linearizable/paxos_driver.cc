@@ -136,8 +136,7 @@ bool PaxosDriver::may_borrow_more() {
 void PaxosDriver::send_rpcs() {
   note_borrowed(proposer_.calls().borrowed_bytes());
   for (registers::Rpc& rpc : proposer_.calls().take_rpcs()) {
-    parts_.outbox.send_rpc(subject_.driver, decode_key(subject_.key).value_or(KeyParts{}).bucket,
-                           std::move(rpc));
+    parts_.outbox.send_rpc(subject_.driver, subject_.bucket, std::move(rpc));
   }
 }
 

@@ -107,19 +107,17 @@ Round::Orders Round::ask_others(const Orders& orders, std::size_t page, Places o
   const Places not_asked = send(orders, page, owners);
   full_.on_absent(not_asked);
   awaited_ |= owners & ~not_asked;
-  for (std::uint8_t place = 0; place < owners_.count; ++place) {
-    if ((not_asked >> place & 1) == 0) continue;
+  for (const std::uint8_t place : EachPlace(not_asked)) {
     if (auto next = proposer_.on_refused(place); next.ask != Ask::nothing) return next;
   }
   return {};
 }
 
 /// Returns the owners to which the message could not be sent.
-Round::Places Round::send(const Orders& orders, std::size_t page, Places owners) {
+Places Round::send(const Orders& orders, std::size_t page, Places owners) {
   std::array<Target, places_most> all;
   std::size_t size = 0;
-  for (std::uint8_t place = 0; place < owners_.count; ++place) {
-    if ((owners >> place & 1) == 0) continue;
+  for (const std::uint8_t place : EachPlace(owners & owners_.without_fallbacks())) {
     all[size++] = {
         .node = owners_.nodes[place],
         .tag = make_tag({.operation = messages_[page], .kind = Kind::apply, .owner = place})};

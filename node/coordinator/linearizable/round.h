@@ -87,8 +87,6 @@ class Round {
   void note_error(const Error& error) { last_error_ = error.message; }
 
  private:
-  using Places = transition::Places;
-
   Orders ask_others(const Orders& orders, std::size_t page, Places owners);
   Places send(const Orders& orders, std::size_t page, Places owners);
   Orders ask_self(const Orders& orders, std::size_t page);

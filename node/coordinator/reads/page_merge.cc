@@ -133,7 +133,7 @@ bool add_register(const RecordRoles& roles, Operation& operation, const KeyParts
   }
   if (!has_records) return true;
   registers::hide_flushed_keys(roles, *shown, operation.flush.flushes);
-  const auto now_ms = static_cast<std::uint64_t>(now.wall.time_since_epoch().count());
+  const auto now_ms = milliseconds_of(now.wall);
   const auto fits = [&](const RegisterEntry& entry) {
     return parts.partition_key.size() + entry.sort_key.size() <= limits::key_bytes &&
            entry.value.size() <= limits::scan_page_bytes &&
@@ -173,14 +173,11 @@ void pass(Operation& operation, BytesView key) {
 void Operation::reset() {
   for (Page& page : pages) {
     page.read = Read::idle;
-    page.is_counted = false;
     page.is_truncated = false;
     page.is_second = false;
   }
-  held_bytes = 0;
-  is_stale = false;
+  ReadAttempt::reset();
   repair.reset();
-  last_error.clear();
 }
 
 transition::Places Operation::answered() const {

@@ -21,9 +21,6 @@ enum class Read : std::uint8_t { idle, asked, durable, answered, failed };
 /// The page that one owner has sent.
 struct Page {
   Read read = Read::idle;
-  // True while the request for this page counts as one of the owner's unanswered requests
-  // (PeerLoad).
-  bool is_counted = false;
   bool is_truncated = false;
   bool lacks_dead = false;  // as in wire::ReplicaScanReply
   Bytes reach;              // the last key that a truncated page covers
@@ -56,7 +53,6 @@ struct Asked : AskedRead {
   Instant began;
   Breadth widened_to = Breadth::none;
   bool has_partition_key = false;
-  Durability durability = Durability::commit;
 };
 
 /// The page that the client gets. The contexts of `entries`, and the values of a merging bucket,
@@ -72,14 +68,8 @@ struct Merged {
   std::vector<PageRepair::Merged> records;  // only in a session
 };
 
-struct Operation : Asked, ReadPlan {
+struct Operation : Asked, ReadAttempt {
   std::array<Page, places_most> pages;
-  // An owner has refused the scan, because it knows a later configuration.
-  bool is_stale = false;
-  // The size of the records in `pages`. It counts towards the shard's memory limit for reads in
-  // progress (Parts::held_bytes).
-  std::size_t held_bytes = 0;
-  std::string last_error;
   // These two are set while the page of a session waits for its repair.
   std::optional<Merged> page;
   std::optional<PageRepair> repair;

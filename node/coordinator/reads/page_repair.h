@@ -25,7 +25,6 @@ class PageRepair {
     const ReadPlan& plan;
     transition::Places answered = 0;
     Generation generation;  ///< the lowest under which a page was read
-    Durability durability = Durability::commit;
   };
 
   PageRepair(Parts& parts, const Start& start, const std::vector<Merged>& records);
@@ -36,8 +35,6 @@ class PageRepair {
   [[nodiscard]] bool has_failed() const { return !majority_.is_reached(hoped_for_); }
 
  private:
-  void send(Parts& parts, const Start& start, const Merged& merged, std::uint8_t owner);
-
   transition::PlaceQuorum majority_;
   transition::Places hoped_for_ = 0;
   transition::Places waiting_ = 0;

@@ -31,6 +31,14 @@ void AskedRead::widen(Needed needed, const Owners& among) {
   r_sites = std::max(r_sites, needed.sites);
 }
 
+void AskedRead::fail(Parts& parts, ErrorCode code, std::string_view why) const {
+  const Answering answering(parts, waits);
+  parts.refuse(client,
+               {.code = code,
+                .message = std::string(why),
+                .retry_after_ms = code == ErrorCode::unavailable ? unavailable_retry_ms : 0});
+}
+
 void AskedRead::need(Needed needed, transition::Quorums of, const Owners& among) {
   if (is_for_feed) needed = needed.and_also(holders_for_feed(of, among));
   r = static_cast<std::uint8_t>(needed.of_readers(among.groups.stage));
@@ -53,9 +61,28 @@ std::uint16_t ReadPlan::stand_ins(transition::Places answered) const {
 
 std::string ReadPlan::too_few(transition::Places hoped_for, const AskedRead& asked,
                               const std::string& last_error) const {
-  return count_in_words(owners,
-                        [hoped_for](std::size_t place) { return (hoped_for >> place & 1) != 0; }) +
-         " answered, but " + needed_in_words("R", asked.r, asked.r_sites) + ": " + last_error;
+  return count_in_words(owners, hoped_for) + " answered, but " +
+         needed_in_words("R", asked.r, asked.r_sites) + ": " + last_error;
+}
+
+Repair ReadPlan::mend(Parts& parts, const AskedRead& asked, const Mending& mending,
+                      const TagParts& tag) const {
+  const wire::ReplicaScope scope{.partition = asked.partition,
+                                 .configuration = configuration,
+                                 .generation = mending.generation};
+  if (tag.owner == owners.self) {
+    const Result<LocalMerged> merged =
+        parts.local.merge(scope, mending.key, mending.record, asked.resolver, make_tag(tag));
+    if (!merged) return Repair::failed;
+    return merged->is_durable ? Repair::done : Repair::sent;
+  }
+  const wire::ReplicaWrite write{.scope = scope,
+                                 .key = mending.key,
+                                 .record = mending.record,
+                                 .durability = on_wire(asked.durability),
+                                 .is_repair = mending.may_replace_damaged};
+  const Target target{.node = owners.nodes[tag.owner], .tag = make_tag(tag)};
+  return parts.outbox.send_to(target, write, asked.deadline) ? Repair::sent : Repair::failed;
 }
 
 }  // namespace coterie::coordinator

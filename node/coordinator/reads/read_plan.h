@@ -1,12 +1,18 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <string_view>
 
 #include "node/coordinator/common/parts.h"
+#include "node/coordinator/common/place_states.h"
 #include "ring/bucket.h"
 
 namespace coterie::coordinator {
+
+inline constexpr const char* too_many_reads = "too many reads are in progress";
 
 /// What a client asked for with a get or a scan.
 struct AskedRead {
@@ -19,6 +25,7 @@ struct AskedRead {
   std::uint8_t r = 0;  ///< how many owners must answer; computed from `asked_r`
   SiteQuorum r_sites = SiteQuorum::none;
   Resolver resolver = Resolver::siblings;
+  Durability durability = Durability::commit;
   bool is_sloppy = false;
   bool is_weak = false;
   bool is_for_feed = false;  ///< such a read asks at least W owners; set it before set_r()
@@ -32,10 +39,15 @@ struct AskedRead {
   void renew_r(const Outbox& outbox, const Owners& among);
   /// Makes the read ask at least these owners.
   void widen(transition::Needed needed, const Owners& among);
+  /// Sends the client the error of a read that has begun.
+  void fail(Parts& parts, ErrorCode code, std::string_view why) const;
 
  private:
   void need(transition::Needed needed, transition::Quorums of, const Owners& among);
 };
+
+/// How far a merged record has got on its way to an owner that lacks it.
+enum class Repair : std::uint8_t { none, sent, done, failed };
 
 /// The nodes that a get or a scan may ask under one configuration of its partition, and how many of
 /// them must answer.
@@ -51,7 +63,15 @@ struct ReadPlan {
   /// not failed. If they are enough, the read wants to hedge against those that are not `answered`.
   [[nodiscard]] transition::Places worth_asking(transition::Places answered,
                                                 transition::Places hoped_for) const {
+    if (!quorum.counts_sites()) return ~transition::Places{0};
     return quorum.worth_asking(quorum.is_reached(hoped_for) ? answered : hoped_for);
+  }
+  /// Returns the node of `places` that comes first in `order`, if there is one.
+  [[nodiscard]] std::optional<std::uint8_t> first_among(transition::Places places) const {
+    for (std::size_t i = 0; i < owners.readable; ++i) {
+      if ((places & only(order[i])) != 0) return order[i];
+    }
+    return std::nullopt;
   }
   /// Returns how many of the nodes in `answered` are fallbacks. Returns 0 if the owners in
   /// `answered` are enough for R.
@@ -60,6 +80,51 @@ struct ReadPlan {
   /// still answer, how many are needed, and the last error.
   [[nodiscard]] std::string too_few(transition::Places hoped_for, const AskedRead& asked,
                                     const std::string& last_error) const;
+
+  struct Mending {
+    BytesView key;
+    BytesView record;
+    Generation generation;  ///< the lowest under which the record's parts were read
+    bool may_replace_damaged = false;
+  };
+  /// Stores a merged record at the owner that `tag` names, which may be this node.
+  [[nodiscard]] Repair mend(Parts& parts, const AskedRead& asked, const Mending& mending,
+                            const TagParts& tag) const;
+};
+
+/// One attempt of a get or a scan. It tracks what the attempt adds to the load of the shard.
+struct ReadAttempt : ReadPlan {
+  /// The nodes that have an unanswered request of this read, as PeerLoad counts them.
+  transition::Places counted = 0;
+  std::size_t held_bytes = 0;  ///< the read's part of Parts::held_bytes
+  bool is_stale = false;  ///< an owner has refused the read, because it knows a later configuration
+  std::string last_error;
+
+  void reset() {
+    counted = 0;
+    held_bytes = 0;
+    is_stale = false;
+    last_error.clear();
+  }
+  [[nodiscard]] bool is_counted(std::size_t owner) const { return (counted & only(owner)) != 0; }
+  void count(Parts& parts, std::size_t owner) {
+    if (!is_counted(owner)) parts.load.sent(owners.nodes[owner]);
+    counted |= only(owner);
+  }
+  void uncount(Parts& parts, std::size_t owner) {
+    if (is_counted(owner)) parts.load.settled(owners.nodes[owner]);
+    counted &= ~only(owner);
+  }
+  /// Sets the number of bytes that the read holds in records.
+  void hold(Parts& parts, std::size_t bytes) {
+    parts.held_bytes += bytes - held_bytes;
+    held_bytes = bytes;
+  }
+  /// Call this when the attempt ends.
+  void release(Parts& parts) {
+    for (const std::uint8_t owner : EachPlace(counted)) uncount(parts, owner);
+    parts.held_bytes -= held_bytes;
+  }
 };
 
 }  // namespace coterie::coordinator

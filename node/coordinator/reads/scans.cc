@@ -35,8 +35,17 @@ BytesView reach_of(BytesView stated, const std::vector<LocalScan::Entry>& entrie
   return stated.empty() && !entries.empty() ? BytesView(entries.back().key) : stated;
 }
 
-Error being_flushed() {
-  return {.code = ErrorCode::unavailable, .message = "the database is being flushed"};
+/// Returns the tag of the latest request for an owner's page.
+TagParts tag_of(std::uint64_t id, const scanning::Operation& scan, std::uint8_t owner) {
+  const Purpose purpose = scan.pages[owner].is_second ? Purpose::full : Purpose::request;
+  return {.operation = id, .kind = Kind::scan, .purpose = purpose, .owner = owner};
+}
+
+std::size_t bytes_in(const scanning::Page& page) {
+  std::size_t bytes = 0;
+  for (const LocalScan::Entry& entry : page.entries)
+    bytes += entry.key.size() + entry.record.size();
+  return bytes;
 }
 
 }  // namespace
@@ -51,7 +60,7 @@ void Scans::set_range(Asked& asked, const Start& start, KeyRange rest, WallTime 
   asked.is_for_removal = scan.for_removal;
   asked.has_partition_key = !scan.partition_key.empty();
   asked.durability = start.bucket.durability;
-  asked.dead_at_ms = static_cast<std::uint64_t>(dead_at.time_since_epoch().count());
+  asked.dead_at_ms = milliseconds_of(dead_at);
   asked.limit_records = scan.limit_records == 0 ? most : std::min(scan.limit_records, most);
   asked.backup = scan.backup;
   asked.bucket = start.bucket.id;
@@ -69,12 +78,9 @@ void Scans::set_range(Asked& asked, const Start& start, KeyRange rest, WallTime 
 
 void Scans::start(const Start& start, const Now& now) {
   ++parts_.counters.scans;
-  const auto refuse = [&](const Error& error) {
-    ++parts_.counters.failed;
-    parts_.outbox.fail(start.client, error);
-  };
+  const auto refuse = [&](const Error& error) { parts_.refuse(start.client, error); };
   const Owners owners = owners_of(start.placement, parts_.self);
-  if (owners.self == owners.total) {
+  if (!owners.has_self()) {
     return refuse({.code = ErrorCode::not_owner,
                    .message = "this node does not own the partition; fetch the ring again"});
   }
@@ -86,7 +92,9 @@ void Scans::start(const Start& start, const Now& now) {
                                  ? wire::Quorum{wire::Quorum::quorum}
                                  : start.scan.r;
   if (asks_too_many(asked, owners)) return refuse(too_many_asked(asked, owners));
-  if (start.bucket.is_flushing() && start.scan.backup.empty()) return refuse(being_flushed());
+  if (start.bucket.is_flushing() && start.scan.backup.empty()) {
+    return refuse({.code = ErrorCode::unavailable, .message = "the database is being flushed"});
+  }
   Result<KeyRange> unread = unread_range(start.range, start.scan);
   if (!unread) return refuse(unread.error());
   const bool is_for_client = start.scan.backup.empty() && !start.scan.for_feed;
@@ -108,7 +116,7 @@ void Scans::start(const Start& start, const Now& now) {
       parts_.is_full() ? std::nullopt : operations_.take(parts_.options.operations);
   if (!id) {
     return refuse({.code = ErrorCode::overloaded,
-                   .message = "too many reads are in progress",
+                   .message = too_many_reads,
                    .retry_after_ms = unavailable_retry_ms});
   }
   Operation& operation = *operations_.find(*id);
@@ -157,9 +165,8 @@ bool Scans::move_on(std::uint64_t id, Operation& operation, const Now& now) {
     add_timers(next, again, now);
     advance(next, again, now);
   };
-  return coordinator::move_on(parts_, operations_, operation, Kind::scan, go_on, [&] {
-    fail(id, operation, ErrorCode::overloaded, "too many reads are in progress");
-  });
+  return coordinator::move_on(parts_, operations_, operation, Kind::scan, go_on,
+                              [&] { fail(id, operation, ErrorCode::overloaded, too_many_reads); });
 }
 
 /// Advances a scan as far as the answers received so far allow, which may finish it.
@@ -215,7 +222,8 @@ bool Scans::ask_again(std::uint64_t id, Operation& operation) {
     Page& page = operation.pages[owner];
     if (page.read != Read::answered || page.generation >= purged) continue;
     is_old = true;
-    give_back(operation, page);
+    operation.hold(parts_, operation.held_bytes - bytes_in(page));
+    page.entries = {};
     if (page.is_second) {
       if (owner == operation.owners.self) {
         parts_.local.heard_of_purge(operation.partition, purged);
@@ -233,18 +241,14 @@ bool Scans::ask_again(std::uint64_t id, Operation& operation) {
 }
 
 bool Scans::ask_next(std::uint64_t id, Operation& operation) {
-  const transition::Places useful =
-      operation.quorum.counts_sites()
-          ? operation.worth_asking(operation.answered(), operation.hoped_for())
-          : ~transition::Places{0};
-  for (std::size_t i = 0; i < operation.owners.readable; ++i) {
-    const std::uint8_t owner = operation.order[i];
-    if (operation.pages[owner].read != Read::idle || (useful >> owner & 1) == 0) continue;
-    if (operation.owners.is_fallback(owner)) ++parts_.counters.stood_in;
-    ask(id, operation, owner);
-    return true;
-  }
-  return false;
+  const transition::Places idle = operation.owners.places_where(
+      [&operation](std::size_t place) { return operation.pages[place].read == Read::idle; });
+  const auto owner = operation.first_among(
+      idle & operation.worth_asking(operation.answered(), operation.hoped_for()));
+  if (!owner) return false;
+  if (operation.owners.is_fallback(*owner)) ++parts_.counters.stood_in;
+  ask(id, operation, *owner);
+  return true;
 }
 
 wire::ReplicaScan Scans::message_to(const Operation& operation, std::uint8_t owner) {
@@ -273,18 +277,12 @@ void Scans::ask(std::uint64_t id, Operation& operation, std::uint8_t owner) {
   page.known_hash =
       operation.backup.empty() ? 0 : page_hash(operation.pages[operation.owners.self].entries);
   const Target target{.node = operation.owners.nodes[owner],
-                      .tag = make_tag({.operation = id,
-                                       .kind = Kind::scan,
-                                       .purpose = page.is_second ? Purpose::full : Purpose::request,
-                                       .owner = owner})};
-  const std::uint32_t refused =
-      parts_.outbox.send({&target, 1}, message_to(operation, owner), operation.deadline);
-  if (refused != 0) {
+                      .tag = make_tag(tag_of(id, operation, owner))};
+  if (!parts_.outbox.send_to(target, message_to(operation, owner), operation.deadline)) {
     return operation.drop(owner,
                           {.code = ErrorCode::closed, .message = "an owner cannot be reached"});
   }
-  page.is_counted = true;
-  parts_.load.sent(target.node);
+  operation.count(parts_, owner);
 }
 
 void Scans::read_standing(Operation& operation) {
@@ -297,11 +295,7 @@ void Scans::scan_local(std::uint64_t id, Operation& operation) {
   Page& page = operation.pages[self];
   if (operation.floors) read_standing(operation);
   Result<LocalScan> local =
-      parts_.local.scan(message_to(operation, self),
-                        make_tag({.operation = id,
-                                  .kind = Kind::scan,
-                                  .purpose = page.is_second ? Purpose::full : Purpose::request,
-                                  .owner = self}));
+      parts_.local.scan(message_to(operation, self), make_tag(tag_of(id, operation, self)));
   if (!local) return operation.drop(self, local.error());
   page.entries = std::move(local->entries);
   page.is_truncated = local->is_truncated;
@@ -310,14 +304,14 @@ void Scans::scan_local(std::uint64_t id, Operation& operation) {
   page.generation = local->generation;
   page.purged = local->purged;
   page.read = local->is_durable ? Read::answered : Read::durable;
-  take(operation, page);
+  operation.hold(parts_, operation.held_bytes + bytes_in(page));
 }
 
 void Scans::on_answer(const TagParts& tag, NodeId from, const wire::ReplicaScanReply& reply,
                       const Now& now) {
-  Operation* operation = find(tag, from);
+  Operation* operation = find_asker(operations_, tag, from);
   if (operation == nullptr || !awaits(operation->pages[tag.owner], Read::asked, tag)) return;
-  uncount(*operation, tag.owner);
+  operation->uncount(parts_, tag.owner);
   operation->owners.waited_for(tag.owner, operation->waits, now.time);
   Page& page = operation->pages[tag.owner];
   if (reply.is_known) {
@@ -338,7 +332,7 @@ void Scans::on_answer(const TagParts& tag, NodeId from, const wire::ReplicaScanR
   page.reach = reach_of(reply.reach, page.entries);
   page.lacks_dead = reply.lacks_dead;
   page.read = Read::answered;
-  take(*operation, page);
+  operation->hold(parts_, operation->held_bytes + bytes_in(page));
   if (reply.descends != operation->descends) {
     operation->drop(
         tag.owner,
@@ -354,7 +348,7 @@ void Scans::on_answer(const TagParts& tag, NodeId from, const wire::ReplicaScanR
 }
 
 void Scans::on_repaired(const TagParts& tag, NodeId from, const Now& now) {
-  Operation* operation = find(tag, from);
+  Operation* operation = find_asker(operations_, tag, from);
   if (operation == nullptr || !operation->repair || tag.purpose != Purpose::repair) return;
   operation->repair->on_stored(tag.owner);
   advance_repair(tag.operation, *operation, now);
@@ -362,7 +356,7 @@ void Scans::on_repaired(const TagParts& tag, NodeId from, const Now& now) {
 
 void Scans::on_local_durable(const TagParts& tag, const Now& now) {
   if (tag.purpose == Purpose::repair) return on_repaired(tag, parts_.self, now);
-  Operation* operation = find(tag, parts_.self);
+  Operation* operation = find_asker(operations_, tag, parts_.self);
   if (operation == nullptr || !awaits(operation->pages[tag.owner], Read::durable, tag)) return;
   operation->pages[tag.owner].read = Read::answered;
   operation->owners.waited_for(tag.owner, operation->waits, now.time);
@@ -370,16 +364,15 @@ void Scans::on_local_durable(const TagParts& tag, const Now& now) {
 }
 
 void Scans::on_error(const TagParts& tag, NodeId from, const Error& error, const Now& now) {
-  Operation* operation = find(tag, from);
+  Operation* operation = find_asker(operations_, tag, from);
   if (operation != nullptr && operation->repair) {
     operation->repair->on_failed(tag.owner);
     operation->last_error = error.message;
     return advance_repair(tag.operation, *operation, now);
   }
   if (operation == nullptr || !awaits(operation->pages[tag.owner], Read::asked, tag)) return;
-  const bool is_news = operation->pages[tag.owner].is_counted;
-  uncount(*operation, tag.owner);
-  if (!is_news) return;
+  if (!operation->is_counted(tag.owner)) return;
+  operation->uncount(parts_, tag.owner);
   operation->owners.waited_for(tag.owner, operation->waits, now.time);
   if (error.code == ErrorCode::stale_configuration) {
     if (!operation->backup.empty()) {
@@ -405,19 +398,12 @@ void Scans::on_ring(const Now& now) {
 
 void Scans::on_peer_lost(NodeId peer, const Carried& carried, const Now& now) {
   operations_.for_each([&](std::uint64_t id) {
-    if (!carried(operations_.find(id)->partition)) return;
-    const Owners& owners = operations_.find(id)->owners;
-    for (std::uint8_t owner = 0; owner < owners.total; ++owner) {
-      if (owners.nodes[owner] != peer || owner == owners.self) continue;
-      const bool is_second = operations_.find(id)->pages[owner].is_second;
-      on_error({.operation = id,
-                .kind = Kind::scan,
-                .purpose = is_second ? Purpose::full : Purpose::request,
-                .owner = owner},
-               peer, {.code = ErrorCode::closed, .message = "the connection to an owner was lost"},
-               now);
-      return;
-    }
+    const Operation& operation = *operations_.find(id);
+    const Owners& owners = operation.owners;
+    const auto owner = static_cast<std::uint8_t>(owners.place_of(peer));
+    if (!carried(operation.partition) || owner >= owners.total || owner == owners.self) return;
+    on_error(tag_of(id, operation, owner), peer,
+             {.code = ErrorCode::closed, .message = "the connection to an owner was lost"}, now);
   });
 }
 
@@ -442,7 +428,7 @@ void Scans::on_hedge(const TagParts& timer, const Now& now) {
 void Scans::ask_for_all_records(std::uint64_t id, Operation& operation, BytesView first,
                                 const Now& now) {
   const std::optional<std::uint64_t> next = operations_.take(parts_.options.operations);
-  if (!next) return fail(id, operation, ErrorCode::overloaded, "too many reads are in progress");
+  if (!next) return fail(id, operation, ErrorCode::overloaded, too_many_reads);
   Operation& again = *operations_.find(*next);
   static_cast<Asked&>(again) = static_cast<const Asked&>(operation);
   static_cast<ReadPlan&>(again) = static_cast<const ReadPlan&>(operation);
@@ -485,8 +471,7 @@ void Scans::begin_repair(std::uint64_t id, Operation& operation, Merged merged, 
                                              .asked = operation,
                                              .plan = operation,
                                              .answered = operation.answered(),
-                                             .generation = generation,
-                                             .durability = operation.durability},
+                                             .generation = generation},
                            std::exchange(merged.records, {}));
   operation.page = std::move(merged);
   advance_repair(id, operation, now);
@@ -548,19 +533,8 @@ void Scans::answer_backup(std::uint64_t id, Operation& operation, const Now& now
 }
 
 void Scans::fail(std::uint64_t id, Operation& operation, ErrorCode code, std::string_view why) {
-  ++parts_.counters.failed;
-  const Answering answering(parts_, operation.waits);
-  parts_.outbox.fail(operation.client,
-                     {.code = code,
-                      .message = std::string(why),
-                      .retry_after_ms = code == ErrorCode::unavailable ? unavailable_retry_ms : 0});
+  operation.fail(parts_, code, why);
   release(id, operation);
-}
-
-Scans::Operation* Scans::find(const TagParts& tag, NodeId from) {
-  Operation* operation = operations_.find(tag.operation);
-  if (operation == nullptr || tag.owner >= operation->owners.total) return nullptr;
-  return operation->owners.nodes[tag.owner] == from ? operation : nullptr;
 }
 
 /// Returns true if the scan still waits for the answer with this `tag`. `read` is the state that
@@ -570,37 +544,11 @@ bool Scans::awaits(const Page& page, Read read, const TagParts& tag) {
   return page.read == read && tag.purpose == (page.is_second ? Purpose::full : Purpose::request);
 }
 
-void Scans::give_back(Operation& operation, Page& page) {
-  std::size_t bytes = 0;
-  for (const LocalScan::Entry& entry : page.entries) {
-    bytes += entry.key.size() + entry.record.size();
-  }
-  operation.held_bytes -= bytes;
-  parts_.held_bytes -= bytes;
-  page.entries = {};
-}
-
-/// Counts the page's size towards the scan's memory usage.
-void Scans::take(Operation& operation, const Page& page) {
-  std::size_t bytes = 0;
-  for (const LocalScan::Entry& entry : page.entries)
-    bytes += entry.key.size() + entry.record.size();
-  operation.held_bytes += bytes;
-  parts_.held_bytes += bytes;
-}
-
-void Scans::uncount(Operation& operation, std::size_t owner) {
-  Page& page = operation.pages[owner];
-  if (page.is_counted) parts_.load.settled(operation.owners.nodes[owner]);
-  page.is_counted = false;
-}
-
 void Scans::release(std::uint64_t id, Operation& operation) {
-  for (std::size_t owner = 0; owner < operation.owners.total; ++owner) uncount(operation, owner);
+  operation.release(parts_);
   // Pages are large, so free them now rather than when the operation's slot is reused.
   operation.page.reset();
   for (Page& page : operation.pages) page.entries = {};
-  parts_.held_bytes -= operation.held_bytes;
   operations_.release(id);
 }
 

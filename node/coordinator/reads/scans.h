@@ -59,7 +59,6 @@ class Scans {
   using Operation = scanning::Operation;
 
   static void set_range(Asked& asked, const Start& start, KeyRange rest, WallTime dead_at);
-  [[nodiscard]] Operation* find(const TagParts& tag, NodeId from);
   void advance(std::uint64_t id, Operation& operation, const Now& now);
   [[nodiscard]] bool move_on(std::uint64_t id, Operation& operation, const Now& now);
   void add_timers(std::uint64_t id, const Operation& operation, const Now& now);
@@ -69,8 +68,6 @@ class Scans {
   void scan_local(std::uint64_t id, Operation& operation);
   [[nodiscard]] static bool awaits(const Page& page, Read read, const TagParts& tag);
   [[nodiscard]] bool ask_again(std::uint64_t id, Operation& operation);
-  void give_back(Operation& operation, Page& page);
-  void take(Operation& operation, const Page& page);
   void ask_for_all_records(std::uint64_t id, Operation& operation, BytesView first, const Now& now);
   void answer(std::uint64_t id, Operation& operation, const Now& now);
   void read_standing(Operation& operation);
@@ -80,7 +77,6 @@ class Scans {
   void reply(std::uint64_t id, Operation& operation, Merged merged, BytesView receipt);
   void answer_backup(std::uint64_t id, Operation& operation, const Now& now);
   void fail(std::uint64_t id, Operation& operation, ErrorCode code, std::string_view why);
-  void uncount(Operation& operation, std::size_t owner);
   void release(std::uint64_t id, Operation& operation);
 
   Parts& parts_;

@@ -38,7 +38,7 @@ SmallVector<session::FloorDot, 2> floor_dots(const Record& record, Resolver reso
 
 std::uint64_t floor_time(const Now& now) {
   if (!now.is_clock_agreed && !is_planted("floor trusts one clock")) return session::unknown_time;
-  return static_cast<std::uint64_t>(now.wall.time_since_epoch().count());
+  return milliseconds_of(now.wall);
 }
 
 session::Receipt receipt_of(const SessionStanding& standing, const Now& now, bool is_spread) {
