@@ -31,7 +31,7 @@ class DeadStretches {
   /// Adds a stretch, and joins it with those that it touches.
   void note(Stretch stretch, std::uint64_t now_ms);
   /// Call this for each record that is written.
-  void on_write(BytesView key) {
+  void note_write(BytesView key) {
     if (!by_from_.empty()) cut(key);
   }
 

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <tuple>
 #include <vector>
 
 #include "base/bytes.h"
@@ -22,7 +23,7 @@ class Indexes;
 }
 
 /// Writes the records of a shard's copies to the store. Puts, merges, repairs,
-/// streams, votes, purges and erasures all end in write(). Used by one thread.
+/// streams, votes, purges and erasures all pass through it. Used by one thread.
 class RecordWriter {
  public:
   /// The new record of a key. For the other fields, see Write.
@@ -38,19 +39,23 @@ class RecordWriter {
     std::optional<WallTime> purge_due = {};  ///< see PurgeSchedule::note_write()
   };
 
-  explicit RecordWriter(Store& store) : store_(store), purge_schedule_(store) {}
+  explicit RecordWriter(Store& store)
+      : store_(store),
+        listeners_(nullptr, nullptr, store, DeadStretches(), replica::Horizons(), nullptr) {}
   /// Makes replace() and drop_damaged() store the notes of feeds together with the records.
-  void set_notes(feed::NoteLogs& notes) { notes_ = &notes; }
-  void set_journal(feed::KeyJournal& journal) { journal_ = &journal; }
+  void set_notes(feed::NoteLogs& notes) { std::get<feed::NoteLogs*>(listeners_) = &notes; }
+  void set_journal(feed::KeyJournal& journal) {
+    std::get<feed::KeyJournal*>(listeners_) = &journal;
+  }
   /// Makes write() store the entries of indexes together with the records.
-  void set_indexes(index::Indexes& indexes) { indexes_ = &indexes; }
+  void set_indexes(index::Indexes& indexes) { std::get<index::Indexes*>(listeners_) = &indexes; }
   /// Checks that the indexes can list the value of a client's put. Errors: too_large.
   [[nodiscard]] Result<void> check_value(BytesView key, BytesView value);
-  [[nodiscard]] PurgeSchedule& purge_schedule() { return purge_schedule_; }
-  [[nodiscard]] replica::Horizons& horizons() { return horizons_; }
-  [[nodiscard]] DeadStretches& dead_stretches() { return dead_stretches_; }
+  [[nodiscard]] PurgeSchedule& purge_schedule() { return std::get<PurgeSchedule>(listeners_); }
+  [[nodiscard]] replica::Horizons& horizons() { return std::get<replica::Horizons>(listeners_); }
+  [[nodiscard]] DeadStretches& dead_stretches() { return std::get<DeadStretches>(listeners_); }
 
-  /// Appends the writes as one atomic batch. No other function of a node appends to
+  /// Appends the writes as one atomic batch. No other class of a node appends to
   /// Space::records. The batch may also change other spaces, for example to note the progress of an
   /// erasure. `purge_due` is only for a batch with one record. Errors: those of Store::append().
   [[nodiscard]] Result<LogPosition> write(std::span<Write> writes,
@@ -61,19 +66,19 @@ class RecordWriter {
   [[nodiscard]] Result<LogPosition> drop_damaged(BytesView key);
 
  private:
-  [[nodiscard]] Result<LogPosition> write_with_notes(std::optional<WallTime> purge_due);
-  [[nodiscard]] Result<LogPosition> append_with_entries(std::span<Write> writes);
+  /// `is_change` says that `writes` is the first element of writes_, and that feeds note it.
+  [[nodiscard]] Result<LogPosition> append(std::span<Write> writes,
+                                           std::optional<WallTime> purge_due, bool is_change);
   [[nodiscard]] bool is_smaller(const Replacement& replacement) const;
 
   Store& store_;
-  PurgeSchedule purge_schedule_;
-  DeadStretches dead_stretches_;
-  replica::Horizons horizons_;
-  feed::NoteLogs* notes_ = nullptr;
-  feed::KeyJournal* journal_ = nullptr;
+  // The parts that hear of each batch: in this order before the store gets it, and in the reverse
+  // order afterwards. A new listener needs a before_append() in record_writer.cc.
+  std::tuple<feed::NoteLogs*, feed::KeyJournal*, PurgeSchedule, DeadStretches, replica::Horizons,
+             index::Indexes*>
+      listeners_;
   // The record, and then its notes. A member, so that replace() reuses the buffers.
   std::vector<Write> writes_{1};
-  index::Indexes* indexes_ = nullptr;
   std::vector<Write> with_entries_;  // a member for the same reason
 };
 
