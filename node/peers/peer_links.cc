@@ -64,14 +64,14 @@ void PeerLinks::set_view(std::shared_ptr<const RingView> view) {
     const bool is_removed = after != nullptr && after->is_removed;
     const bool has_moved =
         before != nullptr && after != nullptr && before->meta.peer != after->meta.peer;
-    if ((is_removed || has_moved) && link.connection.value != 0) give_up(target, link);
+    if ((is_removed || has_moved) && link.connection.value != 0) give_up(link);
     if (after == nullptr || after->liveness != wire::Liveness::alive) continue;
     if (link.failing_since && (!should_answer(before) || before->meta.run != after->meta.run)) {
       link.failing_since = clock_.now();
     }
     if (before == nullptr || before->liveness != wire::Liveness::alive || *before != *after) {
       const bool was_dead = before == nullptr || before->liveness == wire::Liveness::dead;
-      if (was_dead && has_lapsed(link, true)) give_up(target, link);
+      if (was_dead && has_lapsed(link, true)) give_up(link);
       link.retry_at = link.trial_at = clock_.now();
       link.losses = 0;
       if (link.is_doubted) look_by(link.trial_at);
@@ -142,10 +142,10 @@ bool PeerLinks::send(const Target& to, Bytes&& frame, std::size_t answers) {
   if (frame.size() > (takes_large ? wire::large_frame_bytes : limits::frame_bytes)) return false;
   Link& link = this->link(known, to);
   const bool dead = known == nullptr || known->is_dead;
-  if (has_ended(to, link, dead) || link.leaves_by) return false;
+  if (has_ended(link, dead) || link.leaves_by) return false;
   if (link.connection.value == 0) {
     if (known == nullptr || !known->has_address || clock_.now() < link.retry_at) return false;
-    dial(to, link);
+    dial(link);
   }
   link.is_trial = false;
   link.is_used = true;
@@ -161,9 +161,10 @@ bool PeerLinks::send(const Target& to, Bytes&& frame, std::size_t answers) {
   return transport_->send(link.connection, std::move(frame));
 }
 
-void PeerLinks::dial(const Target& target, Link& link) {
-  link.connection = transport_->dial(view_->peer(target.node)->meta.peer, hello_(target.shard));
-  targets_[link.connection] = {.target = target, .link = &link};
+void PeerLinks::dial(Link& link) {
+  link.connection =
+      transport_->dial(view_->peer(link.target.node)->meta.peer, hello_(link.target.shard));
+  dialled_[link.connection] = &link;
   link.heard_at = link.probed_at = clock_.now();
   if (link.watch != Link::Watch::silent) link.watch = Link::Watch::probed;
   look_by(link.probed_at + stretched(probe_patience));
@@ -197,7 +198,7 @@ void PeerLinks::measure(NodeId node) {
   };
   if (std::ranges::none_of(known->links, was_dialled) && known->is_alive && known->has_address) {
     Link& first = link(known, {.node = node, .shard = ShardIndex{0}});
-    dial(first.target, first);
+    dial(first);
     first.is_trial = true;
   }
   Link* oldest = nullptr;
@@ -245,9 +246,9 @@ bool PeerLinks::hear_part_of_frame(Link& link) {
 }
 
 /// Returns the time at which look() must take the link's next step.
-Instant PeerLinks::due(const Target& target, const Link& link) const {
+Instant PeerLinks::due(const Link& link) const {
   if (link.connection.value == 0) {
-    const Peer* known = link.is_doubted ? peer(target.node) : nullptr;
+    const Peer* known = link.is_doubted ? peer(link.target.node) : nullptr;
     const bool may_dial = known != nullptr && known->is_alive && known->has_address;
     return may_dial ? std::max(link.retry_at, link.trial_at) : Instant::max();
   }
@@ -266,10 +267,10 @@ std::vector<PeerLinks::Silence> PeerLinks::look() {
   std::vector<Silence> silences;
   next_look_ = Instant::max();
   for (auto& [target, link] : links_) {
-    if (const Instant when = due(target, link); when > now) {
+    if (const Instant when = due(link); when > now) {
       look_by(when);
     } else if (link.connection.value == 0) {
-      dial(target, link);
+      dial(link);
       link.is_trial = true;
     } else if (hear_part_of_frame(link)) {
       continue;
@@ -298,7 +299,7 @@ void PeerLinks::look_at_idle() {
   for (auto& [target, link] : links_) {
     if (!link.is_open || hear_part_of_frame(link)) continue;
     if (link.watch == Link::Watch::silent && now - link.probed_at > stretched(idle_silence)) {
-      give_up(target, link);
+      give_up(link);
     } else if (link.watch == Link::Watch::calm) {
       if (quietest == nullptr || link.heard_at < quietest->heard_at) quietest = &link;
       if (link.round_trip > probe_after && (slow == nullptr || link.probed_at < slow->probed_at))
@@ -320,7 +321,7 @@ void PeerLinks::look_at_absent() {
   for (const Peer& known : peers_) {
     const bool is_lost = std::ranges::binary_search(lost, known.node);
     for (Link* link : known.links) {
-      if (link == nullptr || (is_lost && has_ended(link->target, *link, known.is_dead))) continue;
+      if (link == nullptr || (is_lost && has_ended(*link, known.is_dead))) continue;
       if (!known.is_alive && link->may_be_probed()) probe(*link);
     }
   }
@@ -367,7 +368,7 @@ void PeerLinks::look_at_site(const std::vector<NodeId>& nodes) {
 void PeerLinks::expect_answer(const Target& from) {
   Link& link = this->link(peer(from.node), from);
   link.unanswered = std::max(link.unanswered, 1U);
-  look_by(due(from, link));
+  look_by(due(link));
 }
 
 void PeerLinks::doubt(NodeId node) {
@@ -440,7 +441,7 @@ bool PeerLinks::can_send(const Target& to) {
 }
 
 bool PeerLinks::can_send(const Peer& known, Link& link) {
-  if (has_ended(link.target, link, known.is_dead) || link.leaves_by) return false;
+  if (has_ended(link, known.is_dead) || link.leaves_by) return false;
   if (link.is_open) return true;
   if (known.is_dead) return false;
   return link.connection.value != 0 || (known.has_address && clock_.now() >= link.retry_at);
@@ -496,70 +497,65 @@ std::optional<PeerLinks::Target> PeerLinks::shard_of(NodeId node, PartitionId pa
 }
 
 std::optional<PeerLinks::Target> PeerLinks::target_of(ConnectionId connection) const {
-  const auto found = targets_.find(connection);
-  return found == targets_.end() ? std::nullopt : std::optional(found->second.target);
+  const Link* link = link_of(connection);
+  return link == nullptr ? std::nullopt : std::optional(link->target);
 }
 
 void PeerLinks::on_open(ConnectionId connection, const wire::Hello& theirs) {
-  const auto found = targets_.find(connection);
-  if (found == targets_.end()) return;
+  Link* link = link_of(connection);
+  if (link == nullptr) return;
   // If a different node answers at the target's address, close the connection. Gossip will report
   // the target's new address.
-  if (theirs.node != found->second.target.node) {
+  if (theirs.node != link->target.node) {
     transport_->close(connection);
-    on_closed(connection);
-    return;
+    return on_closed(connection);
   }
-  Link& link = *found->second.link;
-  link.losses = 0;
-  link.is_open = true;
-  link.is_trial = false;
+  link->losses = 0;
+  link->is_open = true;
+  link->is_trial = false;
   transport_->limit_frames(connection, wire::large_frame_bytes);
-  ++link.unanswered;  // for the hello
+  ++link->unanswered;  // for the hello
   on_heard(connection);
 }
 
 std::optional<NodeId> PeerLinks::on_heard(ConnectionId connection) {
-  const auto found = targets_.find(connection);
-  if (found == targets_.end()) return std::nullopt;
-  Link& link = *found->second.link;
-  hear(link);
-  link.arriving_bytes = 0;
-  if (link.unanswered > 0) --link.unanswered;
-  if (link.unanswered > 0) look_by(link.heard_at + probe_after);
-  return found->second.target.node;
+  Link* link = link_of(connection);
+  if (link == nullptr) return std::nullopt;
+  hear(*link);
+  link->arriving_bytes = 0;
+  if (link->unanswered > 0) --link->unanswered;
+  if (link->unanswered > 0) look_by(link->heard_at + probe_after);
+  return link->target.node;
 }
 
 void PeerLinks::on_probe_answered(ConnectionId connection) {
-  const auto found = targets_.find(connection);
-  if (found == targets_.end()) return;
-  Link& link = *found->second.link;
+  Link* link = link_of(connection);
+  if (link == nullptr) return;
   // Forget old probes, or one lost answer would pair every later answer with the wrong probe.
   const Instant now = clock_.now();
-  std::erase_if(link.probes,
+  std::erase_if(link->probes,
                 [now](Instant sent) { return now - sent > stretched(silence_of_asked); });
-  if (link.probes.empty()) return;
-  const Duration took = std::min(now - link.probes.front(), stretched(silence_of_asked) / 4);
-  paces_.on_answer(link.target.node, {.shard = link.target.shard, .sent = link.probes.front()},
+  if (link->probes.empty()) return;
+  const Duration took = std::min(now - link->probes.front(), stretched(silence_of_asked) / 4);
+  paces_.on_answer(link->target.node, {.shard = link->target.shard, .sent = link->probes.front()},
                    now);
-  link.probes.erase(link.probes.begin());
-  link.round_trip = std::min(took, std::exchange(link.last_round_trip, took));
+  link->probes.erase(link->probes.begin());
+  link->round_trip = std::min(took, std::exchange(link->last_round_trip, took));
   // A second probe shows whether the link has become slower, or the peer has only paused.
-  if (took > link.round_trip + probe_after) probe(link);
+  if (took > link->round_trip + probe_after) probe(*link);
 }
 
 void PeerLinks::on_go_away(ConnectionId connection) {
-  const auto found = targets_.find(connection);
-  if (found == targets_.end()) return;
-  found->second.link->leaves_by = clock_.now() + parting;
+  Link* link = link_of(connection);
+  if (link == nullptr) return;
+  link->leaves_by = clock_.now() + parting;
 }
 
 void PeerLinks::on_closed(ConnectionId connection) {
-  const auto found = targets_.find(connection);
-  if (found == targets_.end()) return;
-  const Dialled lost = found->second;
-  targets_.erase(found);
-  lose(lost.target, *lost.link);
+  Link* link = link_of(connection);
+  if (link == nullptr) return;
+  dialled_.erase(connection);
+  lose(*link);
 }
 
 bool PeerLinks::has_lapsed(const Link& link, bool dead) const {
@@ -572,20 +568,20 @@ bool PeerLinks::has_lapsed(const Link& link, bool dead) const {
 
 /// Closes a connection that has been silent for too long, or that is still open long after the peer
 /// announced its shutdown. Returns true if the connection was closed.
-bool PeerLinks::has_ended(const Target& target, Link& link, bool dead) {
+bool PeerLinks::has_ended(Link& link, bool dead) {
   const bool has_left = link.leaves_by && clock_.now() >= *link.leaves_by;
   if (!has_left && (!has_lapsed(link, dead) || hear_part_of_frame(link))) return false;
-  give_up(target, link);
+  give_up(link);
   return true;
 }
 
-void PeerLinks::give_up(const Target& target, Link& link) {
+void PeerLinks::give_up(Link& link) {
   transport_->close(link.connection);
-  targets_.erase(link.connection);
-  lose(target, link);
+  dialled_.erase(link.connection);
+  lose(link);
 }
 
-void PeerLinks::lose(const Target& target, Link& link) {
+void PeerLinks::lose(Link& link) {
   if (!link.is_open) link.never_opened = link.connection;
   link.connection = {};
   link.is_open = false;
@@ -594,7 +590,7 @@ void PeerLinks::lose(const Target& target, Link& link) {
   link.unheard_bytes = 0;
   link.unanswered = 0;
   link.probes.clear();
-  paces_.excuse(target.node, target.shard);
+  paces_.excuse(link.target.node, link.target.shard);
   const Instant now = clock_.now();
   // If the peer has refused or closed the connection in time, the link is not silent any more.
   if (now - link.probed_at < stretched(probe_patience)) link.watch = Link::Watch::calm;
@@ -610,8 +606,8 @@ void PeerLinks::lose(const Target& target, Link& link) {
   } else {
     link.retry_at = after(link_backoff.doubled(link.losses++));
   }
-  look_by(due(target, link));
-  lost_.push_back(target);
+  look_by(due(link));
+  lost_.push_back(link.target);
 }
 
 }  // namespace coterie

@@ -205,10 +205,6 @@ class PeerLinks {
     std::vector<Link*> links;
     std::optional<Instant> absent_since = {};  // set while the node is not alive
   };
-  struct Dialled {
-    Target target;
-    Link* link = nullptr;
-  };
 
   [[nodiscard]] const Peer* peer(NodeId node) const;
   Link& link(const Peer* known, const Target& target);
@@ -216,7 +212,12 @@ class PeerLinks {
   [[nodiscard]] static bool is_connected(const Peer& peer);
   [[nodiscard]] bool can_send(const Peer& known, Link& link);
   [[nodiscard]] const Link* find(const Target& target) const;
-  void dial(const Target& target, Link& link);
+  /// Returns null if this object has not opened the connection, or has closed it.
+  [[nodiscard]] Link* link_of(ConnectionId connection) const {
+    const auto found = dialled_.find(connection);
+    return found == dialled_.end() ? nullptr : found->second;
+  }
+  void dial(Link& link);
   void probe(Link& link);
   void measure(NodeId node);
   void measure_busy();
@@ -224,12 +225,12 @@ class PeerLinks {
   void look_at_site(const std::vector<NodeId>& nodes);
   void hear(Link& link);
   bool hear_part_of_frame(Link& link);
-  [[nodiscard]] Instant due(const Target& target, const Link& link) const;
+  [[nodiscard]] Instant due(const Link& link) const;
   void look_by(Instant when) { next_look_ = std::min(next_look_, when); }
   [[nodiscard]] bool has_lapsed(const Link& link, bool dead) const;
-  [[nodiscard]] bool has_ended(const Target& target, Link& link, bool dead);
-  void give_up(const Target& target, Link& link);
-  void lose(const Target& target, Link& link);
+  [[nodiscard]] bool has_ended(Link& link, bool dead);
+  void give_up(Link& link);
+  void lose(Link& link);
 
   const Clock& clock_;
   Random random_;
@@ -242,7 +243,7 @@ class PeerLinks {
   std::map<Target, Link> links_;
   std::vector<Peer> peers_;  // the nodes of view_, sorted by id
   IdMap<NodeId, const Peer*> peers_by_id_;
-  std::map<ConnectionId, Dialled> targets_;
+  std::map<ConnectionId, Link*> dialled_;
   std::vector<Target> lost_;
   Paces paces_;
   std::vector<SlowNode> slow_;
