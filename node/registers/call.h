@@ -50,8 +50,8 @@ struct Answer {
   bool is_refused = false;
 };
 
-/// A call that waits for its answer at a coordinator. If it needs other registers, it runs in a
-/// TransactionAttempt, which it may share with other calls.
+/// A call that a coordinator has accepted, and has not answered yet. A call that uses other
+/// registers runs as part of a TransactionAttempt. Several calls can share one attempt.
 struct Queued {
   enum class State : std::uint8_t {
     own,      ///< runs on its register alone, as far as is known

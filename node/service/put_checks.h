@@ -53,9 +53,21 @@ namespace coterie::service {
   return {};
 }
 
-/// Checks the values in a batch or a transaction, and returns the request to execute. Only the
-/// register knows how long an appended value gets, so those steps carry the limit. The result
-/// then points to `arguments`. `bucket` is null if it is unknown.
+/// Returns true if a batch may be one step of an import. An import writes the head and the elements
+/// of a collection with one batch each.
+[[nodiscard]] inline bool may_be_import(const registers::Function& function,
+                                        const wire::Batch& batch, const RecordRoles& roles) {
+  if (function.form != registers::Function::Form::batch || batch.steps.size() != 1) return false;
+  const wire::Step& step = batch.steps.front();
+  return roles.has_element_form(step.sort_key) ||
+         roles.role_of(step.sort_key, step.value) == RecordRole::head;
+}
+
+/// Applies the limit `value_bytes` to a batch or a transaction, and returns the request to execute.
+/// `bucket` is null if it is unknown.
+///
+/// The size of a value after an append is known only when the step runs. So this function writes
+/// the limit into such steps. The returned request then points to new arguments in `arguments`.
 [[nodiscard]] inline Result<wire::Apply> with_value_limit(
     wire::Apply apply, const registers::Function& function, const RecordRoles& roles,
     const Bucket* bucket, std::size_t value_bytes, Bytes& arguments) {
@@ -63,16 +75,10 @@ namespace coterie::service {
   auto all = registers::steps_of(function, apply.arguments);
   if (!all) return apply;  // the function reports malformed arguments
   if (auto fits = check_values(all->batch, value_bytes); !fits) {
-    // An import writes a collection one record at a time. If the bucket is set up as a database,
-    // these records may exceed `value_bytes`, because collections have their own limits.
-    const wire::Step& step = all->batch.steps.front();
-    const bool may_be_import = function.form == registers::Function::Form::batch &&
-                               all->batch.steps.size() == 1 &&
-                               (roles.has_element_form(step.sort_key) ||
-                                roles.role_of(step.sort_key, step.value) == RecordRole::head);
-    if (may_be_import && bucket->has_database_settings()) return apply;
-    if (may_be_import && bucket->is_linearizable())
-      fits.error().message += "; " + roles.import_advice(bucket->name);
+    if (!may_be_import(function, all->batch, roles)) return std::unexpected(fits.error());
+    // In a bucket that is set up as a database, collections have limits of their own.
+    if (bucket->has_database_settings()) return apply;
+    if (bucket->is_linearizable()) fits.error().message += "; " + roles.import_advice(bucket->name);
     return std::unexpected(fits.error());
   }
   bool appends = false;

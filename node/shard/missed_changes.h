@@ -58,7 +58,8 @@ class MissedChanges {
   Report report_;
   Alarm alarm_;
   std::unordered_map<std::uint64_t, Proposal> proposals_;
-  std::map<Copy, Instant> unreported_;  // each with the earliest time for its report
+  // The copies that have missed a proposal. None is reported before the time that it maps to.
+  std::map<Copy, Instant> unreported_;
 };
 
 }  // namespace coterie

@@ -9,7 +9,8 @@
 namespace coterie {
 namespace {
 
-/// Returns true if the table has no keys for encryption. Mends the files that the read meets.
+/// Returns true if the table stores no keys for encryption yet. If the read finds a damaged file,
+/// this function salvages the file and reads again.
 Result<bool> lacks_data_keys(Table& table) {
   for (;;) {
     const auto keys = table.get(Space::meta, DataKeys::meta_key);
@@ -100,7 +101,8 @@ void ShardLifecycle::begin(std::shared_ptr<const RingView> view) {
                                     " of its files in the folder `values`; a scrub now fetches "
                                     "their values from the other owners");
   }
-  // After losses, a scrub looks for more damage, and replaces the findings of the last one.
+  // The store has lost data, so more may be damaged. Start a scrub to find out. Its findings
+  // replace those of the last scrub.
   if (store_->missing_value_files() > 0 || store_->had_table_losses()) {
     // An interrupted scrub would leave out the partitions that it has already read.
     (void)shard_->scrub().cancel();

@@ -40,7 +40,8 @@ class LargeChange {
 
   LargeChange(const RecordRoles& roles, Options options);
 
-  /// Returns the calls to make. Each must get one on_rpc(), unless there is a result by then.
+  /// Returns the calls to send. Pass the answer or error of each call to on_rpc(), exactly once.
+  /// When result() is set, the answers that are still due may be dropped.
   [[nodiscard]] Rpcs take_rpcs();
   void on_rpc(const Rpc& rpc, const Result<BytesView>& answer);
   /// Returns the calls that keep the locks alive. Their answers do not matter.

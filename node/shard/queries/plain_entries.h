@@ -8,14 +8,16 @@
 
 namespace coterie::queries {
 
-/// Call this before a store gets its first key for encryption. The store encrypts no entries of
-/// indexes. So this function refuses if an index of `buckets` has readable terms that the operator
-/// has not allowed, and it erases what is left of such indexes that were dropped. The store's
-/// conversion then removes their traces. Errors: invalid_argument, and those of the table.
+/// Prepares a table for encryption. Call this before its store gets its first key.
+///
+/// The store never encrypts the entries of indexes, so their terms would stay readable on the disk.
+/// This function fails if an index of `buckets` has readable terms, unless the operator has allowed
+/// them. Otherwise it erases the entries of dropped indexes. Their bytes leave the disk when the
+/// store rewrites its files to encrypt them. Errors: invalid_argument, and those of the table.
 [[nodiscard]] Result<void> clear_plain_entries(Table& table, std::span<const Bucket> buckets);
 
-/// Returns true if the key is an entry of an index that is in none of `buckets`. After a crash, the
-/// log may hold such entries, and clear_plain_entries() does not see them.
+/// Returns true if the key is an entry of a dropped index: one that no bucket in `buckets` has.
+/// After a crash, such entries may still be in the log, where clear_plain_entries() misses them.
 [[nodiscard]] bool is_dropped_entry(Space space, BytesView key, std::span<const Bucket> buckets);
 
 }  // namespace coterie::queries

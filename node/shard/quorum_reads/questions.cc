@@ -35,9 +35,9 @@ void Questions::ask(const PeerLinks::Target& owner, const Ticket& ticket,
   open->glance.questions.push_back(question);
 }
 
-/// Reads this shard's own copy. The votes of other shards carry log positions, which show whether
-/// their copies have changed since the quorum read began. This vote needs no log position, because
-/// this shard reads its copy at the very start.
+/// Votes from this shard's own copy. Another shard adds a log position to its vote, because its
+/// copy may have changed after the quorum read began. This copy is read at the moment when the
+/// quorum read begins, so its vote needs no position.
 void Questions::ask_self(const Ticket& ticket, const wire::ReplicaRead& question) {
   auto copy = own_.read(question);
   if (!copy) return listener_.on_vote(ticket, nullptr);
