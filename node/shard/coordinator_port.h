@@ -59,6 +59,7 @@ class CoordinatorPort final : public coordinator::Outbox {
   void count_undecodable() { ++undecodable_; }
   [[nodiscard]] std::uint64_t undecodable() const { return undecodable_; }
   [[nodiscard]] const UnconfirmedChanges& unconfirmed() const { return unconfirmed_; }
+  [[nodiscard]] coordinator::Now now() const;
 
   std::uint32_t send(std::span<const coordinator::Target> targets,
                      const wire::ReplicaWrite& message, Instant deadline) override;
@@ -107,7 +108,6 @@ class CoordinatorPort final : public coordinator::Outbox {
                          Instant deadline);
   template <class Reply>
   bool hand_over(NodeId from, const wire::FrameHeader& header, BytesView body);
-  [[nodiscard]] coordinator::Now now() const;
 
   Parts parts_;
   std::shared_ptr<const RingView> view_;

@@ -1,6 +1,8 @@
 #include "node/shard/shard.h"
 
 #include <algorithm>
+#include <array>
+#include <initializer_list>
 #include <utility>
 
 #include "base/hash.h"
@@ -407,35 +409,79 @@ void Shard::on_wrapped_frame(ConnectionId connection, const wire::FrameHeader& h
   port_.count_undecodable();
 }
 
+/// Says which part of the shard gets each kind of frame. PeerRequests has its own table.
+struct Shard::Table {
+  using Header = wire::FrameHeader;
+  using Handler = void (*)(Shard&, ConnectionId, const Header&, BytesView);
+
+  static void to_client_port(Shard& self, ConnectionId from, const Header& header, BytesView body) {
+    self.native_.protocol.on_frame(from, header, body);
+  }
+  static void to_removals(Shard& self, ConnectionId from, const Header& header, BytesView body) {
+    self.native_.removals.on_frame(from, header, body, *self.view_->epoch);
+  }
+  static void to_queries(Shard& self, ConnectionId from, const Header& header, BytesView body) {
+    self.derived_.queries.on_frame(from, header, body);
+  }
+  static void to_feeds(Shard& self, ConnectionId from, const Header& header, BytesView body) {
+    self.derived_.feeds.requests().on_frame(from, header, body);
+  }
+  static void to_snapshots(Shard& self, ConnectionId from, const Header& header, BytesView body) {
+    self.snapshots_.on_frame(from, header, body);
+  }
+  static void to_relay(Shard& self, ConnectionId from, const Header& header, BytesView body) {
+    const RelayParts parts{self.options_.node, self.connections_, self.calls_, self.peer_requests_,
+                           std::bind_front(&Shard::keep_hint_as_relay, &self)};
+    if (!serve_relay(parts, from, header, body)) self.port_.count_undecodable();
+  }
+  static void to_calls(Shard& self, ConnectionId from, const Header& header, BytesView body) {
+    if (self.connections_.peer(from) == nullptr) return self.on_answer(from, header, body);
+    if (!self.shard_calls_.on_request(from, header.request_id, body))
+      self.port_.count_undecodable();
+  }
+  static void to_links(Shard& self, ConnectionId from, const Header& /*header*/,
+                       BytesView /*body*/) {
+    self.links_.on_go_away(from);
+  }
+  /// Handling these answers reads the time several times. `hold` caches the time, so that the
+  /// system clock is read only once.
+  static void to_reads(Shard& self, ConnectionId from, const Header& header, BytesView body) {
+    const ClampedClock::Hold hold(self.clock_);
+    self.on_answer(from, header, body);
+  }
+
+  /// Returns null if the kind has no row.
+  static Handler handler_of(wire::Kind kind) {
+    // This lookup runs for every frame, so the rows become an array with the kind as its index.
+    static constexpr auto handlers = [] {
+      using enum wire::Kind;
+      std::array<Handler, 128> out{};
+      const auto row = [&out](std::initializer_list<wire::Kind> kinds, Handler handler) {
+        for (const wire::Kind each : kinds) out.at(std::to_underlying(each)) = handler;
+      };
+      row({get, put, scan, apply, ring, log_in}, to_client_port);
+      row({remove_range}, to_removals);
+      row({find}, to_queries);
+      row({notes}, to_feeds);
+      row({snapshot_step, snapshot_read, snapshot_scan}, to_snapshots);
+      row({relay, relay_later}, to_relay);
+      row({broadcast}, to_calls);
+      row({go_away}, to_links);
+      row({apply_reply, glance_reply, replica_read_reply}, to_reads);
+      return out;
+    }();
+    const std::size_t number = std::to_underlying(kind);
+    return number < handlers.size() ? handlers[number] : nullptr;
+  }
+};
+
 void Shard::on_plain_frame(ConnectionId connection, const wire::FrameHeader& header,
                            BytesView body) {
   transport_.on_frame(connection, header, body);
-  if (NativeProtocol::takes(header.kind)) {
-    native_.protocol.on_frame(connection, header, body);
+  if (const Table::Handler handler = Table::handler_of(header.kind)) {
+    handler(*this, connection, header, body);
   } else if (PeerRequests::takes(header.kind)) {
     peer_requests_.on_frame(connection, header, body);
-  } else if (header.kind == wire::Kind::relay || header.kind == wire::Kind::relay_later) {
-    const RelayParts parts{options_.node, connections_, calls_, peer_requests_,
-                           std::bind_front(&Shard::keep_hint_as_relay, this)};
-    if (!serve_relay(parts, connection, header, body)) port_.count_undecodable();
-  } else if (header.kind == wire::Kind::remove_range) {
-    native_.removals.on_frame(connection, header, body, *view_->epoch);
-  } else if (header.kind == wire::Kind::find) {
-    derived_.queries.on_frame(connection, header, body);
-  } else if (header.kind == wire::Kind::notes) {
-    derived_.feeds.requests().on_frame(connection, header, body);
-  } else if (snapshots::Requests::takes(header.kind)) {
-    snapshots_.on_frame(connection, header, body);
-  } else if (header.kind == wire::Kind::broadcast && connections_.peer(connection) != nullptr) {
-    if (!shard_calls_.on_request(connection, header.request_id, body)) port_.count_undecodable();
-  } else if (header.kind == wire::Kind::go_away) {
-    links_.on_go_away(connection);
-  } else if (header.kind == wire::Kind::apply_reply || header.kind == wire::Kind::glance_reply ||
-             header.kind == wire::Kind::replica_read_reply) {
-    // Handling an answer reads the time several times. `hold` caches the time, so that the system
-    // clock is read only once.
-    const ClampedClock::Hold hold(clock_);
-    on_answer(connection, header, body);
   } else {
     on_answer(connection, header, body);
   }
@@ -577,14 +623,6 @@ void Shard::report_lost_links() {
       calls_.on_peer_lost(target);
     }
   }
-}
-
-coordinator::Now Shard::now() const {
-  return {.time = env_.clock.now(),
-          .wall = clock_.wall_now(),
-          .trusted_until = clock_.trusted_until(),
-          .is_clock_verified = clock_.is_verified(),
-          .is_clock_agreed = clock_.is_agreed()};
 }
 
 bool Shard::is_idle() const {

@@ -208,6 +208,8 @@ class Shard final : public TransportHandler {
     queries::Queries queries;
   };
 
+  struct Table;
+
   [[nodiscard]] bool is_idle() const;
   /// Handles the frames inside a bundle or a compressed frame.
   void on_wrapped_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
@@ -227,7 +229,7 @@ class Shard final : public TransportHandler {
   /// Moves requests away from the nodes that are slow now, and were not `before`.
   void leave_slow_nodes(const std::vector<SlowNode>& before);
   [[nodiscard]] coordinator::Carried carried_by(const PeerLinks::Target& target) const;
-  [[nodiscard]] coordinator::Now now() const;
+  [[nodiscard]] coordinator::Now now() const { return port_.now(); }
 
   // These functions build the constructor arguments for the shard's components.
   [[nodiscard]] ShardCalls::Parts shard_calls_parts();

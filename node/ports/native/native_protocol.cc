@@ -85,11 +85,6 @@ void NativeProtocol::set_view(std::shared_ptr<const RingView> view) {
   view_ = std::move(view);
 }
 
-bool NativeProtocol::takes(wire::Kind kind) {
-  return kind == wire::Kind::get || kind == wire::Kind::put || kind == wire::Kind::scan ||
-         kind == wire::Kind::apply || kind == wire::Kind::ring || kind == wire::Kind::log_in;
-}
-
 void NativeProtocol::on_frame(ConnectionId connection, const wire::FrameHeader& header,
                               BytesView body) {
   const service::Service::Call call{

@@ -31,8 +31,7 @@ class NativeProtocol final : public service::ClientProtocol {
   explicit NativeProtocol(const Parts& parts);
   void set_view(std::shared_ptr<const RingView> view);
 
-  /// Returns true if a client may send a frame of this kind.
-  [[nodiscard]] static bool takes(wire::Kind kind);
+  /// Serves a frame of one of the kinds that the table in shard.cc leads here.
   void on_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
 
   [[nodiscard]] Result<service::Answer> to_answer(const wire::GetReply& reply) const override;

@@ -26,11 +26,6 @@ Requests::Requests(Parts parts)
                    }),
       lease_timer_(parts_.timers, [this] { expire(); }) {}
 
-bool Requests::takes(wire::Kind kind) {
-  using enum wire::Kind;
-  return kind == snapshot_step || kind == snapshot_read || kind == snapshot_scan;
-}
-
 void Requests::on_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body) {
   const auto done = std::bind_front(&Requests::send, this, connection, header.request_id);
   const auto read = [&](const auto& request) {
