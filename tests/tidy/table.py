@@ -301,4 +301,5 @@ FILE_BYTES = 1 << 20
 HEAVY_HEADERS = ("CLI/", "nlohmann/", "toml++/", "spdlog/", "httplib.h", "flatbuffers/")
 # Header -> why it has to include a heavy one.
 HEAVY_EXCEPTIONS = {
+    "node/ports/admin/api/json.h": "only .cc files that print JSON include it",
 }

@@ -10,13 +10,12 @@
 #include <set>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "base/env/posix/local_proof.h"
 #include "base/limits.h"
 #include "base/local_user.h"
 #include "base/text/base64.h"
 #include "node/accounts/visitor.h"
+#include "node/ports/admin/api/json.h"
 #include "node/ports/admin/api/orders.h"
 #include "node/ports/admin/api/users_admin.h"
 #include "node/ports/admin/indexes/index_orders.h"
@@ -28,7 +27,6 @@ namespace {
 
 using accounts::Role;
 using accounts::User;
-using Json = nlohmann::ordered_json;
 
 /// Users with the role `monitor` may GET these paths. The responses show a record's key only if
 /// HttpRequest::may_read allows it.
@@ -115,7 +113,7 @@ HttpAnswer who_am_i(const User* user, AccountsMode mode) {
   if (user != nullptr && !user->name.empty()) out["user"] = user->name;
   out["may_monitor"] = user != nullptr && user->may({.role = Role::monitor});
   out["may_administer"] = user != nullptr && user->is_administrator();
-  return {.body = out.dump(2) + "\n"};
+  return {.body = indented(out)};
 }
 
 class Guard {

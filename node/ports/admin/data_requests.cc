@@ -6,12 +6,11 @@
 #include <utility>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "base/text/base64.h"
 #include "base/text/text.h"
 #include "base/utf8.h"
 #include "node/accounts/record_access.h"
+#include "node/ports/admin/api/json.h"
 #include "node/ports/admin/api/reading_limits.h"
 #include "node/ports/admin/api/redis_keys.h"
 #include "node/ports/admin/redis_views.h"
@@ -20,8 +19,6 @@
 namespace coterie::admin {
 namespace data_requests {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 /// The body of a request. docs/reference/admin-api.md describes its fields.
 struct Asked {

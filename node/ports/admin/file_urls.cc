@@ -5,14 +5,13 @@
 #include <optional>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "base/host.h"
 #include "base/local_user.h"
 #include "base/s3_limits.h"
 #include "base/text/text.h"
 #include "node/accounts/passwords.h"
 #include "node/accounts/visitor.h"
+#include "node/ports/admin/api/json.h"
 #include "node/ports/admin/api/orders.h"
 #include "node/ports/admin/api/users_admin.h"
 #include "node/ports/s3/formats/console_urls.h"
@@ -24,11 +23,6 @@ namespace {
 
 using accounts::AccessKey;
 using accounts::User;
-using Json = nlohmann::ordered_json;
-
-std::string text_of(const Json& document) {
-  return document.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
-}
 
 bool has_accounts(const HttpRequest& request) {
   return request.visitor != nullptr && request.visitor->accounts().mode() != AccountsMode::off;
@@ -151,7 +145,7 @@ Result<std::string> signed_document(const NodeStatus& status, const HttpRequest&
        .query = std::move(wanted.query),
        .headers = {{"host", host}}},
       {key->id, key->secret, ms(begin), static_cast<std::uint64_t>(wanted.time.count())});
-  return text_of(
+  return indented(
       {{"format", 1}, {"url", origin + target}, {"expires_ms", ms(begin + wanted.time)}});
 }
 
@@ -173,15 +167,15 @@ std::string files_origin(const Config& config, const HttpRequest& request) {
 Result<std::string> files_document(const Config& config, const HttpRequest& request) {
   if (auto fine = on_files::check_user(request); !fine) return std::unexpected(fine.error());
   const std::string origin = files_origin(config, request);
-  on_files::Json out = {{"format", 1}, {"url", nullptr}, {"prefixes", on_files::Json::array()}};
+  Json out = {{"format", 1}, {"url", nullptr}, {"prefixes", Json::array()}};
   if (!origin.empty()) out["url"] = origin;
   out["may_use"] = request.account == nullptr || on_files::may_use_files(*request.account);
-  if (request.account == nullptr) return on_files::text_of(out);
+  if (request.account == nullptr) return indented(out);
   for (const accounts::Grant& grant : request.account->grants) {
     if (grant.scope != accounts::Scope::bucket || grant.prefix.empty()) continue;
     out["prefixes"].push_back({{"bucket", grant.bucket}, {"prefix", grant.prefix}});
   }
-  return on_files::text_of(out);
+  return indented(out);
 }
 
 Result<std::string> sign_for_console(const NodeStatus& status, const HttpRequest& request,

@@ -5,12 +5,12 @@
 #include <utility>
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 #include "base/limits.h"
 #include "base/text/base64.h"
 #include "base/text/text.h"
 #include "base/utf8.h"
+#include "node/ports/admin/api/json.h"
 #include "node/ports/admin/api/reading_limits.h"
 #include "redis_formats/element_keys.h"
 #include "redis_formats/hash_records.h"
@@ -21,7 +21,6 @@ namespace coterie::admin {
 namespace redis_views {
 namespace {
 
-using Json = nlohmann::ordered_json;
 using redis::Type;
 
 /// A member of a set follows its cursor, and a member of a sorted set its score. Both are this
@@ -136,11 +135,11 @@ Result<InnerAnswer> with_elements(const ReadRange& read, const redis::Head& head
 }  // namespace redis_views
 
 std::string with_redis_keys(const std::string& page) {
-  auto out = redis_views::Json::parse(page);
+  auto out = Json::parse(page);
   // A page with only a count or only keys has no values by which to tell heads.
   if (!out.contains("records")) return page;
-  auto kept = redis_views::Json::array();
-  for (redis_views::Json& record : out.at("records")) {
+  auto kept = Json::array();
+  for (Json& record : out.at("records")) {
     if (!record.contains("values")) return page;
     const redis_views::Stored stored(record);
     if (const auto head = redis::head_in(stored.sort_key, stored.value)) {
@@ -164,7 +163,7 @@ Result<InnerAnswer> read_redis_key(const ReadRange& read, std::span<const KeyLay
     std::string range = "key=" + percent_encoded(partition_key);
     auto answer = read(range + "&limit=1&prefix=" + percent_encoded(sort_key));
     if (!answer || answer->status != 200) return answer;
-    const auto page = redis_views::Json::parse(answer->body);
+    const auto page = Json::parse(answer->body);
     if (page.at("records").empty()) continue;
     const redis_views::Stored stored(page.at("records").at(0));
     const auto head = redis::head_in(stored.sort_key, stored.value);

@@ -5,13 +5,12 @@
 #include <map>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "base/text/base64.h"
 #include "base/utf8.h"
 #include "node/ports/admin/api/change_documents.h"
 #include "node/ports/admin/api/documents.h"
 #include "node/ports/admin/api/handoff_admin.h"
+#include "node/ports/admin/api/json.h"
 #include "node/ports/admin/api/redis_keys.h"
 #include "node/ports/admin/api/repair_admin.h"
 #include "node/ports/admin/api/scrub_admin.h"
@@ -22,12 +21,7 @@
 namespace coterie::admin {
 namespace {
 
-using Json = nlohmann::ordered_json;
 using activity::Latencies;
-
-std::string one_line(const Json& json) {
-  return json.dump(-1, ' ', false, Json::error_handler_t::replace);
-}
 
 /// Returns the name of a bucket, or an empty string if the bucket has been deleted.
 std::string bucket_named(const NodeStatus& status, BucketId id) {

@@ -9,10 +9,9 @@
 #include <span>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "node/control/epochs/change_driver.h"
 #include "node/ports/admin/api/activity_admin.h"
+#include "node/ports/admin/api/json.h"
 #include "node/ports/admin/api/orders.h"
 #include "ring/autopilot/budget.h"
 #include "ring/tilts.h"
@@ -21,21 +20,10 @@ namespace coterie::admin {
 namespace piloting {
 namespace {
 
-using Json = nlohmann::ordered_json;
-
 constexpr std::size_t keys_of_hot_partition_most = 3;
-
-std::string dumped(const Json& json) {
-  // Text from other nodes may be invalid UTF-8, so invalid bytes are replaced.
-  return json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
-}
 
 double share_of(std::uint32_t millionths) {
   return static_cast<double>(millionths) / autopilot::million;
-}
-
-Json node_json(NodeId node) {
-  return {{"id", to_hex(node)}, {"name", short_name(node)}};
 }
 
 Json policy_json(const autopilot::Policy& policy) {
@@ -115,7 +103,7 @@ std::vector<Json> hot_keys_in(const Json& activity) {
       if (!key.contains("key") && !key.contains("key_base64")) continue;
       const double rate = key.value("per_second", 0.0);
       key["per_second"] = 0.0;
-      Json& sum = by_key.try_emplace(dumped(key), key).first->second.at("per_second");
+      Json& sum = by_key.try_emplace(indented(key), key).first->second.at("per_second");
       sum = sum.get<double>() + rate;
     }
   }
@@ -195,17 +183,17 @@ Result<std::string> look_at_autopilot(const NodeStatus& status, const HttpReques
   if (!advice) return std::unexpected(advice.error());
   const Epoch& epoch = *advice->epoch;
   const autopilot::Decision& decision = advice->decision;
-  piloting::Json out = {{"format", 1}, {"node", to_hex(status.node)}};
-  out["epoch"] = {{"lineage", epoch.number().lineage}, {"number", epoch.number().number}};
+  Json out = {{"format", 1}, {"node", to_hex(status.node)}};
+  out["epoch"] = epoch_json(epoch.number());
   out["mode"] = piloting::mode_of(epoch.autopilot().policy);
   out["policy"] = piloting::policy_json(epoch.autopilot().policy);
   out["moved_today"] = piloting::share_of(decision.millionths_today);
   out["next"] = nullptr;
   if (decision.step) out["next"] = piloting::step_json(status, decision.step->action);
   out["holds"] = piloting::holds_json(status, decision.holds);
-  out["actions"] = piloting::Json::array();
+  out["actions"] = Json::array();
   for (const autopilot::Action& action : epoch.autopilot().actions) {
-    piloting::Json entry = piloting::action_json(status, action, now);
+    Json entry = piloting::action_json(status, action, now);
     entry["under_way"] = std::ranges::count(epoch.changes(), action.epoch, &Change::id) != 0;
     out["actions"].push_back(std::move(entry));
   }
@@ -213,7 +201,7 @@ Result<std::string> look_at_autopilot(const NodeStatus& status, const HttpReques
   out["loads"] = piloting::loads_json(decision.loads);
   out["too_hot"] = piloting::too_hot_json(status, request, source, epoch, decision.too_hot);
   out["tilted"] = is_tilted(epoch.members());
-  return piloting::dumped(out);
+  return indented(out);
 }
 
 Result<std::string> set_autopilot(const NodeStatus& status, const HttpRequest& request,
@@ -231,29 +219,29 @@ Result<std::string> set_autopilot(const NodeStatus& status, const HttpRequest& r
 
 std::string autopilot_summary(const NodeStatus& status, WallTime now) {
   const autopilot::State& state = status.view->epoch->autopilot();
-  piloting::Json out = {{"mode", piloting::mode_of(state.policy)},
-                        {"policy", piloting::policy_json(state.policy)},
-                        {"moved_today", piloting::share_of(autopilot::moved_today(state, now))},
-                        {"latest_action", nullptr},
-                        {"holds", nullptr}};
+  Json out = {{"mode", piloting::mode_of(state.policy)},
+              {"policy", piloting::policy_json(state.policy)},
+              {"moved_today", piloting::share_of(autopilot::moved_today(state, now))},
+              {"latest_action", nullptr},
+              {"holds", nullptr}};
   if (!state.actions.empty()) {
     out["latest_action"] = piloting::action_json(status, state.actions.back(), now);
   }
   if (const auto* holds = fresh_holds(status)) out["holds"] = piloting::holds_json(status, *holds);
-  return piloting::dumped(out);
+  return indented(out);
 }
 
 std::string balancing_text(const NodeStatus& status, const HttpRequest& request,
                            const Source& source, const topology::Answer& answer) {
   if (!answer.balancing) return "null";
   const autopilot::Balancing& balancing = *answer.balancing;
-  return piloting::dumped({{"moved", balancing.moved.size()},
-                           {"reordered", balancing.reordered.size()},
-                           {"sheds", balancing.sheds},
-                           {"before", piloting::loads_json(balancing.before)},
-                           {"after", piloting::loads_json(balancing.after)},
-                           {"too_hot", piloting::too_hot_json(status, request, source,
-                                                              *answer.epoch, balancing.too_hot)}});
+  return indented({{"moved", balancing.moved.size()},
+                   {"reordered", balancing.reordered.size()},
+                   {"sheds", balancing.sheds},
+                   {"before", piloting::loads_json(balancing.before)},
+                   {"after", piloting::loads_json(balancing.after)},
+                   {"too_hot", piloting::too_hot_json(status, request, source, *answer.epoch,
+                                                      balancing.too_hot)}});
 }
 
 const std::vector<autopilot::Hold>* fresh_holds(const NodeStatus& status) {

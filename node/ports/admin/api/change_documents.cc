@@ -4,8 +4,7 @@
 #include <utility>
 #include <variant>
 
-#include <nlohmann/json.hpp>
-
+#include "node/ports/admin/api/json.h"
 #include "node/ports/admin/health/verdict.h"
 #include "ring/sites.h"
 #include "ring/tilts.h"
@@ -13,8 +12,6 @@
 
 namespace coterie::admin {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 Json stream_of(const transfer::StreamStatus& stream) {
   const bool has_source = !stream.source.is_zero();
@@ -42,20 +39,6 @@ Json changes_json(const std::vector<ChangeProgress>& changes) {
                    {"ready", change.ready},
                    {"missing", change.missing}});
   }
-  return out;
-}
-
-Json epoch_json(EpochNumber number) {
-  return {{"lineage", number.lineage}, {"number", number.number}};
-}
-
-Json node_of(NodeId node) {
-  return {{"id", to_hex(node)}, {"name", short_name(node)}};
-}
-
-Json ids_of(const std::vector<NodeId>& nodes) {
-  Json out = Json::array();
-  for (const auto node : nodes) out.push_back(to_hex(node));
   return out;
 }
 
@@ -92,7 +75,7 @@ Json staged_of(const std::vector<plan::StagedChange>& staged) {
 Json nodes_of(const plan::PlanReport& report) {
   Json out = Json::array();
   for (const auto& node : report.nodes) {
-    Json entry = node_of(node.node);
+    Json entry = node_json(node.node);
     entry["zone"] = node.zone;
     if (!node.site.empty()) entry["site"] = node.site;
     if (node.is_witness) entry["witness"] = true;
@@ -232,7 +215,7 @@ transfer::StreamsStatus streams_of(const std::vector<ShardStatus>& shards) {
 
 std::string changes_document(NodeId self, const topology::Answer& answer,
                              const std::string& balancing) {
-  Json out = {{"format", 1}, {"node", to_hex(self)}, {"name", short_name(self)}};
+  Json out = node_document(self);
   out["epoch"] = epoch_json(answer.epoch->number());
   out["staged"] = staged_of(answer.staged);
   out["plan"] = answer.plan ? plan_of(*answer.plan, answer.report) : Json();
@@ -245,13 +228,12 @@ std::string changes_document(NodeId self, const topology::Answer& answer,
   out["dropped"] = answer.dropped;
   out["changes"] = changes_json(answer.changes);
   out["begun"] = answer.begun ? Json(*answer.begun) : Json();
-  // Text from other nodes may be invalid UTF-8, so invalid bytes are replaced.
-  return out.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
+  return indented(out);
 }
 
 std::string transfers_document(const NodeStatus& status) {
   const auto streams = streams_of(status.shards);
-  Json out = {{"format", 1}, {"node", to_hex(status.node)}, {"name", short_name(status.node)}};
+  Json out = node_document(status.node);
   out["epoch"] = status.view == nullptr ? Json() : epoch_json(status.view->epoch->number());
   out["changes"] = changes_json(status.changes);
   out["streams"] = Json::array();
@@ -261,8 +243,7 @@ std::string transfers_document(const NodeStatus& status) {
   out["records"] = streams.records;
   out["bytes"] = streams.bytes;
   out["failures"] = streams.failures;
-  // Text from other nodes may be invalid UTF-8, so invalid bytes are replaced.
-  return out.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
+  return indented(out);
 }
 
 }  // namespace coterie::admin

@@ -8,13 +8,12 @@
 #include <utility>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "base/text/text.h"
 #include "node/common/copy_health.h"
 #include "node/ports/admin/api/autopilot_admin.h"
 #include "node/ports/admin/api/bucket_orders.h"
 #include "node/ports/admin/api/change_documents.h"
+#include "node/ports/admin/api/json.h"
 #include "node/ports/admin/api/orders.h"
 #include "node/ports/admin/health/availability.h"
 #include "node/ports/admin/health/facts.h"
@@ -22,8 +21,6 @@
 
 namespace coterie::admin {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 std::set<NodeId> alive_in(const NodeStatus& status) {
   std::set<NodeId> out;
@@ -368,8 +365,7 @@ Result<std::string> drain(const NodeStatus& status, const HttpRequest& request,
   }
   if (const auto fine = check_can_stop(status, *order); !fine) return std::unexpected(fine.error());
   source.stop();
-  const Json out = {{"format", 1}, {"action", "drain"}, {"node", to_hex(status.node)}};
-  return out.dump(2) + "\n";
+  return indented({{"format", 1}, {"action", "drain"}, {"node", to_hex(status.node)}});
 }
 
 }  // namespace coterie::admin

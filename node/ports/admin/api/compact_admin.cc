@@ -5,8 +5,7 @@
 #include <memory>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
+#include "node/ports/admin/api/json.h"
 #include "node/ports/admin/api/orders.h"
 
 namespace coterie::admin {
@@ -42,7 +41,6 @@ std::string compact_document(const NodeStatus& status) {
     if (own.failure.empty() || !all.failure.empty()) continue;
     all.failure = "shard " + std::to_string(shard.shard.value) + ": " + own.failure;
   }
-  using Json = nlohmann::ordered_json;
   const Json out = {{"format", 1},
                     {"node", to_hex(status.node)},
                     {"name", short_name(status.node)},
@@ -57,7 +55,7 @@ std::string compact_document(const NodeStatus& status) {
                     {"bytes_before", all.bytes_before},
                     {"bytes_after", all.bytes_after},
                     {"failure", all.failure}};
-  return out.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
+  return indented(out);
 }
 
 Result<std::string> act_on_compact(const HttpRequest& request, const Source& source) {

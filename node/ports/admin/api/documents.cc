@@ -3,13 +3,12 @@
 #include <algorithm>
 #include <map>
 
-#include <nlohmann/json.hpp>
-
 #include "base/wire/feature_bits.h"
 #include "node/common/copy_health.h"
 #include "node/config/settings.h"
 #include "node/ports/admin/api/autopilot_admin.h"
 #include "node/ports/admin/api/change_documents.h"
+#include "node/ports/admin/api/json.h"
 #include "node/ports/admin/api/scrub_admin.h"
 #include "node/ports/admin/health/facts.h"
 #include "node/ports/admin/health/verdict.h"
@@ -20,9 +19,6 @@
 namespace coterie::admin {
 namespace {
 
-// ordered_json keeps fields in insertion order, which makes the output easier to read.
-using Json = nlohmann::ordered_json;
-
 Json document() {
   return Json{{"format", 1}};
 }
@@ -32,15 +28,6 @@ Json document() {
 Json value_of(const std::string& shown) {
   auto value = Json::parse(shown, nullptr, false);
   return value.is_discarded() ? Json(shown) : value;
-}
-
-std::string text_of(const Json& json) {
-  // Text from other nodes may be invalid UTF-8, so invalid bytes are replaced.
-  return json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
-}
-
-Json epoch_of(EpochNumber number) {
-  return {{"lineage", number.lineage}, {"number", number.number}};
 }
 
 Json address_of(const Address& address) {
@@ -101,7 +88,7 @@ Json scrub_report(const NodeStatus& status) {
           {"left_s", scrub.walk->left ? Json(scrub.walk->left->count()) : Json()}};
 }
 
-/// Lists this node's TLS certificates and when they expire.
+/// Describes this node's S3 port and its traffic. Returns null if it has none.
 Json s3_port_of(const NodeStatus& status) {
   if (!status.config.s3.listen) return nullptr;
   std::uint64_t requests = 0;
@@ -118,6 +105,7 @@ Json s3_port_of(const NodeStatus& status) {
           {"garbage_goes_early", status.files.is_hurried}};
 }
 
+/// Lists this node's TLS certificates and when they expire.
 Json certificates_of(const TlsStatus& tls) {
   Json out = Json::array();
   for (const auto& [what, expires] : tls.certificates) {
@@ -311,7 +299,7 @@ Json node_of(const NodeStatus& status, const PeerView& peer, const Owned& owned)
               {"zone", member != nullptr ? member->zone : peer.meta.zone},
               {"weight", member != nullptr ? member->weight : peer.meta.weight},
               {"partitions", owned_by(owned, peer.node)},
-              {"epoch", peer.epoch == EpochNumber{} ? Json() : epoch_of(peer.epoch)},
+              {"epoch", peer.epoch == EpochNumber{} ? Json() : epoch_json(peer.epoch)},
               {"addresses",
                {{"client", address_of(peer.meta.client)},
                 {"peer", address_of(peer.meta.peer)},
@@ -392,7 +380,7 @@ Json cluster_of(const NodeStatus& status) {
   }
   const auto& epoch = *status.view->epoch;
   out["id"] = to_hex(epoch.cluster());
-  out["epoch"] = epoch_of(epoch.number());
+  out["epoch"] = epoch_json(epoch.number());
   out["epoch"]["hash"] = to_hex(epoch.hash());
   out["epoch_agreed"] = is_epoch_agreed(status);
   out["replicas"] = epoch.replicas();
@@ -412,13 +400,11 @@ Json thin_of(const ThinPartitions& thin) {
                        {"name", short_name(each.node)},
                        {"partitions", each.partitions}});
   }
-  Json resting_on = Json::array();
-  for (const auto node : thin.resting_on) resting_on.push_back(to_hex(node));
   return {{"partitions", thin.partitions},
           {"spare", thin.spare ? Json(*thin.spare) : Json()},
           {"first", std::move(first)},
           {"lacking", std::move(lacking)},
-          {"resting_on", std::move(resting_on)}};
+          {"resting_on", ids_of(thin.resting_on)}};
 }
 
 Json partitions_of(const Availability& now) {
@@ -473,7 +459,7 @@ std::string status_document(const NodeStatus& status, const Verdict& verdict, Wa
     node["clock_skew_ms"] = Json();
     node["seen_by"] = Json::array();
   }
-  return text_of(out);
+  return indented(out);
 }
 
 std::string members_document(const NodeStatus& status) {
@@ -484,7 +470,7 @@ std::string members_document(const NodeStatus& status) {
   for (const auto& [id, node] : status.names.all()) {
     if (!node.name.empty()) out["node_names"][id] = node.name;
   }
-  return text_of(out);
+  return indented(out);
 }
 
 std::string ring_document(const NodeStatus& status, std::optional<PartitionId> partition) {
@@ -527,47 +513,43 @@ std::string ring_document(const NodeStatus& status, std::optional<PartitionId> p
   const std::uint32_t end = partition ? partition->value + 1 : epoch.partitions();
   for (std::uint32_t p = first; p < end; ++p) {
     const auto bounds = bounds_of(PartitionId{p}, epoch.partitions());
-    Json owners = Json::array();
     const auto configuration = epoch.at(PartitionId{p});
     Json refilling = Json::array();
     Json on_bad_disks = Json::array();
     for (const auto owner : configuration.old_owners) {
-      owners.push_back(to_hex(owner));
       const bool is_unsure = is_marked(unsure, owner, PartitionId{p}, epoch.partitions());
       if (is_unsure) refilling.push_back(to_hex(owner));
       if (copy_health(*status.view, owner, PartitionId{p}).has_bad_disk()) {
         on_bad_disks.push_back(to_hex(owner));
       }
     }
-    Json new_owners = Json::array();
-    for (const auto owner : configuration.new_owners) new_owners.push_back(to_hex(owner));
     partitions.push_back({{"partition", p},
                           {"configuration", epoch.configuration(PartitionId{p}).value},
                           {"first_token", to_hex(bounds.first.value)},
                           {"last_token", to_hex(bounds.last.value)},
-                          {"owners", std::move(owners)},
+                          {"owners", ids_of(configuration.old_owners)},
                           {"refilling", std::move(refilling)},
                           {"stage", name(configuration.stage)},
-                          {"new_owners", std::move(new_owners)}});
+                          {"new_owners", ids_of(configuration.new_owners)}});
     if (!on_bad_disks.empty()) partitions.back()["on_bad_disks"] = std::move(on_bad_disks);
   }
   out["partitions"] = std::move(partitions);
-  return text_of(out);
+  return indented(out);
 }
 
 std::string liveness_document(const NodeStatus& status) {
   Json out = document();
   out["alive"] = true;
   out["node"] = to_hex(status.node);
-  return text_of(out);
+  return indented(out);
 }
 
 std::string health_document(const NodeStatus& status) {
   Json out = document();
   out["ready"] = true;
   out["node"] = to_hex(status.node);
-  out["epoch"] = epoch_of(status.view->epoch->number());
-  return text_of(out);
+  out["epoch"] = epoch_json(status.view->epoch->number());
+  return indented(out);
 }
 
 std::string config_document(const Config& config) {
@@ -593,13 +575,13 @@ std::string config_document(const Config& config) {
     buckets.push_back(std::move(entry));
   }
   out["buckets"] = std::move(buckets);
-  return text_of(out);
+  return indented(out);
 }
 
 std::string error_document(const Error& error) {
   Json out = document();
   out["error"] = {{"code", coterie::name(error.code)}, {"message", error.message}};
-  return text_of(out);
+  return indented(out);
 }
 
 }  // namespace coterie::admin

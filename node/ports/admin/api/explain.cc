@@ -5,12 +5,12 @@
 #include <optional>
 
 #include <fmt/chrono.h>
-#include <nlohmann/json.hpp>
 
 #include "base/limits.h"
 #include "base/text/base64.h"
 #include "node/ports/admin/api/change_documents.h"
 #include "node/ports/admin/api/handoff_admin.h"
+#include "node/ports/admin/api/json.h"
 #include "node/ports/admin/api/merging_values.h"
 #include "node/ports/admin/api/versions.h"
 #include "node/ports/admin/health/facts.h"
@@ -22,8 +22,6 @@
 
 namespace coterie::admin {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 std::string time_text(std::uint64_t ms) {
   const std::chrono::sys_time<std::chrono::milliseconds> time{
@@ -365,21 +363,16 @@ std::string explain_document(const NodeStatus& status, const Question& question,
 
   Json out = {{"format", 1}};
   describe_key(out, question);
-  Json preference = Json::array();
-  for (const auto node : epoch.owners(question.partition)) preference.push_back(to_hex(node));
   const auto configuration = epoch.at(question.partition);
-  Json new_owners = Json::array();
-  for (const auto node : configuration.new_owners) new_owners.push_back(to_hex(node));
-  out["placement"] = {
-      {"epoch", {{"lineage", epoch.number().lineage}, {"number", epoch.number().number}}},
-      {"token", to_hex(question.token.value)},
-      {"partition", question.partition.value},
-      {"configuration", epoch.configuration(question.partition).value},
-      {"owners", std::move(preference)},
-      {"stage", name(configuration.stage)},
-      {"new_owners", std::move(new_owners)},
-      {"r", question.bucket->r},
-      {"w", question.bucket->w}};
+  out["placement"] = {{"epoch", epoch_json(epoch.number())},
+                      {"token", to_hex(question.token.value)},
+                      {"partition", question.partition.value},
+                      {"configuration", epoch.configuration(question.partition).value},
+                      {"owners", ids_of(epoch.owners(question.partition))},
+                      {"stage", name(configuration.stage)},
+                      {"new_owners", ids_of(configuration.new_owners)},
+                      {"r", question.bucket->r},
+                      {"w", question.bucket->w}};
   if (question.bucket->has_site_quorums()) {
     out["placement"]["r"] = quorum_text(question.bucket->r_sites, 0);
     out["placement"]["w"] = quorum_text(question.bucket->w_sites, 0);
@@ -415,7 +408,7 @@ std::string explain_document(const NodeStatus& status, const Question& question,
   }
   out["text"] = std::move(text);
   out["owners"] = std::move(of_owners);
-  return out.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
+  return indented(out);
 }
 
 Result<std::string> explain_key(const NodeStatus& status, const HttpRequest& request,

@@ -4,14 +4,12 @@
 #include <map>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
+#include "node/ports/admin/api/json.h"
 #include "node/ports/admin/api/orders.h"
 
 namespace coterie::admin {
 namespace {
 
-using Json = nlohmann::ordered_json;
 using transfer::HandoffStatus;
 using transfer::HintKind;
 
@@ -89,7 +87,7 @@ HandoffStatus handoff_of(const std::vector<ShardStatus>& shards) {
 
 std::string handoff_document(const NodeStatus& status, WallTime now) {
   const auto handoff = handoff_of(status.shards);
-  Json out = {{"format", 1}, {"node", to_hex(status.node)}, {"name", short_name(status.node)}};
+  Json out = node_document(status.node);
   out["paused"] = handoff.is_paused;
   out["silent_shards"] =
       std::max<std::size_t>(status.shards_total, status.shards.size()) - status.shards.size();
@@ -115,8 +113,7 @@ std::string handoff_document(const NodeStatus& status, WallTime now) {
   out["replayed_bytes"] = handoff.replayed_bytes;
   out["failures"] = handoff.failures;
   out["needs_repair"] = handoff.needs_repair;
-  // Text from other nodes may be invalid UTF-8, so invalid bytes are replaced.
-  return out.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
+  return indented(out);
 }
 
 namespace {

@@ -1,10 +1,8 @@
 #include "node/ports/admin/api/keys_admin.h"
 
 #include <charconv>
-#include <vector>
 
-#include <nlohmann/json.hpp>
-
+#include "node/ports/admin/api/json.h"
 #include "node/ports/admin/api/orders.h"
 
 namespace coterie::admin {
@@ -33,22 +31,16 @@ Result<std::string> answer_keys(const HttpRequest& request, const Source& source
   if (!order) return std::unexpected(order.error());
   const auto report = source.order_keys(*order);
   if (!report) return std::unexpected(report.error());
-  nlohmann::ordered_json out = {
-      {"format", 1}, {"encrypts", report->encrypts}, {"keys", nlohmann::ordered_json::array()}};
+  Json out = {{"format", 1}, {"encrypts", report->encrypts}, {"keys", Json::array()}};
   for (const auto& key : report->keys) {
     out["keys"].push_back({{"id", gossip::key_name(key.id)}, {"in_use", key.is_used}});
   }
   if (request.is_post) {
-    const auto texts = [](const std::vector<NodeId>& nodes) {
-      std::vector<std::string> all;
-      for (const NodeId& node : nodes) all.push_back(to_hex(node));
-      return all;
-    };
     out["id"] = gossip::key_name(report->key);
-    out["confirmed"] = texts(report->confirmed);
-    out["away"] = texts(report->away);
+    out["confirmed"] = ids_of(report->confirmed);
+    out["away"] = ids_of(report->away);
   }
-  return out.dump() + "\n";
+  return one_line(out) + "\n";
 }
 
 }  // namespace coterie::admin

@@ -4,9 +4,8 @@
 #include <cstddef>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "base/wire/merging.h"
+#include "node/ports/admin/api/json.h"
 
 namespace coterie::admin {
 namespace {
@@ -15,9 +14,7 @@ constexpr std::size_t shown_entries = 8;
 constexpr std::size_t shown_text_bytes = 40;
 
 std::string text_in_words(BytesView text) {
-  using Text = nlohmann::ordered_json;
-  const Text start = std::string(text.substr(0, shown_text_bytes));
-  return start.dump(-1, ' ', false, Text::error_handler_t::replace) +
+  return one_line(std::string(text.substr(0, shown_text_bytes))) +
          (text.size() > shown_text_bytes ? "..." : "");
 }
 

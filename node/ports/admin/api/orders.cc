@@ -2,16 +2,10 @@
 
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "base/text/text.h"
+#include "node/ports/admin/api/json.h"
 
 namespace coterie::admin {
-namespace {
-
-using Json = nlohmann::ordered_json;
-
-}  // namespace
 
 std::unexpected<Error> wrong_order(std::string words) {
   return fail(ErrorCode::invalid_argument, std::move(words));
@@ -76,8 +70,7 @@ Result<std::uint64_t> sum_over_shards(const Source& source, ShardOrder task) {
 Result<std::string> done_document(const std::string& action, const std::string& what,
                                   const Result<std::uint64_t>& count) {
   if (!count) return std::unexpected(count.error());
-  const Json out = {{"format", 1}, {"action", action}, {what, *count}};
-  return out.dump(2) + "\n";
+  return indented({{"format", 1}, {"action", action}, {what, *count}});
 }
 
 }  // namespace coterie::admin

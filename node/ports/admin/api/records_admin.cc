@@ -6,19 +6,16 @@
 #include <set>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "base/limits.h"
 #include "base/text/base64.h"
 #include "base/utf8.h"
 #include "node/accounts/record_access.h"
 #include "node/ports/admin/api/explain.h"
+#include "node/ports/admin/api/json.h"
 #include "node/ports/admin/api/reading_limits.h"
 
 namespace coterie::admin {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 /// An empty key stands for the whole bucket.
 std::optional<Error> objection_to_read(const HttpRequest& request, const Bucket& bucket,
@@ -150,7 +147,7 @@ Result<std::string> records_document(const Epoch& epoch, const HttpRequest& requ
   if (!fields) return std::unexpected(fields.error());
   Json out = {{"format", 1}};
   out.update(*fields);
-  return out.dump() + "\n";
+  return one_line(out) + "\n";
 }
 
 }  // namespace coterie::admin

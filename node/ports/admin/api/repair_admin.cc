@@ -4,10 +4,9 @@
 #include <optional>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "base/text/base64.h"
 #include "base/text/text.h"
+#include "node/ports/admin/api/json.h"
 #include "node/ports/admin/api/orders.h"
 #include "node/transfer/anti_entropy/anti_entropy.h"
 #include "storage/records/key.h"
@@ -15,7 +14,6 @@
 namespace coterie::admin {
 namespace {
 
-using Json = nlohmann::ordered_json;
 using transfer::AntiEntropyStatus;
 using transfer::RepairAction;
 using transfer::RepairCommand;
@@ -165,7 +163,7 @@ AntiEntropyStatus anti_entropy_of(const std::vector<ShardStatus>& shards) {
 std::string repair_document(const NodeStatus& status, WallTime now, const MayRead& may_read) {
   const auto repair = anti_entropy_of(status.shards);
   const Epoch* epoch = status.view == nullptr ? nullptr : status.view->epoch.get();
-  Json out = {{"format", 1}, {"node", to_hex(status.node)}, {"name", short_name(status.node)}};
+  Json out = node_document(status.node);
   out["enabled"] = repair.is_enabled;
   out["paused"] = repair.is_paused;
   out["running"] = Json();
@@ -190,8 +188,7 @@ std::string repair_document(const NodeStatus& status, WallTime now, const MayRea
   out["rounds_failed"] = repair.rounds_failed;
   out["keys_differing"] = repair.keys_differing;
   out["bytes"] = repair.bytes;
-  // Keys may contain any bytes, so bytes that are not valid UTF-8 are replaced.
-  return out.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
+  return indented(out);
 }
 
 Result<std::string> act_on_repair(const NodeStatus& status, const HttpRequest& request,

@@ -3,14 +3,12 @@
 #include <algorithm>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
+#include "node/ports/admin/api/json.h"
 #include "node/ports/admin/api/orders.h"
 
 namespace coterie::admin {
 namespace {
 
-using Json = nlohmann::ordered_json;
 using transfer::ScrubFindings;
 using transfer::ScrubPass;
 using transfer::ScrubStatus;
@@ -68,7 +66,7 @@ ScrubStatus scrub_of(const std::vector<ShardStatus>& shards) {
 
 std::string scrub_document(const NodeStatus& status, WallTime now) {
   const auto scrub = scrub_of(status.shards);
-  Json out = {{"format", 1}, {"node", to_hex(status.node)}, {"name", short_name(status.node)}};
+  Json out = node_document(status.node);
   out["enabled"] = scrub.is_enabled;
   out["now_ms"] = ms_of(now);
   out["walk"] = Json();
@@ -94,7 +92,7 @@ std::string scrub_document(const NodeStatus& status, WallTime now) {
   out["damaged_waiting"] = waiting;
   out["damaged_refilled"] = refilled;
   out["last_trouble"] = scrub.last_trouble;
-  return out.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
+  return indented(out);
 }
 
 Result<std::string> act_on_scrub(const HttpRequest& request, const Source& source) {

@@ -6,21 +6,14 @@
 #include <memory>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "base/limits.h"
 #include "base/text/base64.h"
+#include "node/ports/admin/api/json.h"
 #include "node/ports/admin/api/user_orders.h"
 #include "node/ports/admin/routes.h"
 
 namespace coterie::admin {
 namespace {
-
-using Json = nlohmann::ordered_json;
-
-std::string users_text(const Json& document) {
-  return document.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
-}
 
 Json user_json(const accounts::User& user) {
   Json grants = Json::array();
@@ -54,8 +47,7 @@ Result<std::string> export_document(const accounts::UserTable* table) {
   for (const auto& entry : table->users) {
     parts.push_back(to_base64(encode(accounts::UserTable{{entry}, table->redis_buckets})));
   }
-  return users_text(
-      {{"format", 1}, {"action", "export"}, {"users", parts.size()}, {"parts", parts}});
+  return indented({{"format", 1}, {"action", "export"}, {"users", parts.size()}, {"parts", parts}});
 }
 
 void add_import_report(Json& document, const ImportReport& report) {
@@ -110,7 +102,7 @@ Result<std::string> users_document(accounts::Accounts& accounts) {
     out["without_log_in"].push_back(
         {{"host", origin.first}, {"door", origin.second}, {"seconds_ago", ago.count()}});
   }
-  return users_text(out);
+  return indented(out);
 }
 
 Result<std::string> act_on_users(accounts::Accounts& accounts, const HttpRequest& request) {
@@ -140,12 +132,12 @@ Result<std::string> act_on_users(accounts::Accounts& accounts, const HttpRequest
   };
   if (field(*order, "dry_run") == "true") {
     const auto tried = try_edit(accounts.table().get(), *edit);
-    return tried ? Result<std::string>(users_text(*document)) : std::unexpected(tried.error());
+    return tried ? Result<std::string>(indented(*document)) : std::unexpected(tried.error());
   }
   if (auto done = change_users(accounts, *std::move(edit)); !done)
     return std::unexpected(done.error());
   (*document)["unconfirmed"] = unconfirmed_json(accounts);
-  return users_text(*document);
+  return indented(*document);
 }
 
 }  // namespace coterie::admin

@@ -3,8 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
+#include "node/ports/admin/api/json.h"
 #include "node/ports/admin/indexes/index_orders.h"
 
 namespace coterie::admin {
@@ -29,7 +28,6 @@ Result<std::vector<BucketReport>> report_buckets(const NodeStatus& status, const
 }
 
 std::string buckets_document(std::span<const BucketReport> reports) {
-  using Json = nlohmann::ordered_json;
   Json buckets = Json::array();
   for (const auto& [bucket, count, is_full] : reports) {
     buckets.push_back({{"id", bucket.id.value},
@@ -45,7 +43,7 @@ std::string buckets_document(std::span<const BucketReport> reports) {
                        {"max_bytes_per_second", bucket.max_bytes_per_second},
                        {"indexes", Json::parse(index_definitions_text(bucket.indexes))}});
   }
-  return Json({{"format", 1}, {"buckets", std::move(buckets)}}).dump(2) + "\n";
+  return indented({{"format", 1}, {"buckets", std::move(buckets)}});
 }
 
 }  // namespace coterie::admin

@@ -5,8 +5,7 @@
 #include <string_view>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
+#include "node/ports/admin/api/json.h"
 #include "node/ports/admin/api/orders.h"
 #include "node/ports/admin/indexes/index_reports.h"
 
@@ -106,7 +105,7 @@ Result<void> check_no_member_encrypts(const NodeStatus& status, const Source& so
 }  // namespace
 
 std::string index_definitions_text(std::span<const Index> definitions) {
-  auto out = nlohmann::ordered_json::array();
+  Json out = Json::array();
   for (const Index& each : definitions) {
     out.push_back({{"name", each.name},
                    {"fields", each.fields},

@@ -6,14 +6,12 @@
 #include <string_view>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
+#include "node/ports/admin/api/json.h"
 #include "node/ports/admin/indexes/index_orders.h"
 
 namespace coterie::admin {
 namespace {
 
-using Json = nlohmann::ordered_json;
 using IndexState = index::Status::State;
 
 struct IndexStateName {
@@ -173,10 +171,7 @@ std::string indexes_document(const Epoch& epoch, const activity::NodeReports& re
                       {"terms", ""}};
     rows.push_back(with_index_figures(row, sum, copies));
   }
-  Json silent = Json::array();
-  for (const NodeId node : survey.silent) silent.push_back(to_hex(node));
-  const Json out = {{"format", 1}, {"indexes", std::move(rows)}, {"silent", std::move(silent)}};
-  return out.dump(2) + "\n";
+  return indented({{"format", 1}, {"indexes", std::move(rows)}, {"silent", ids_of(survey.silent)}});
 }
 
 void judge_indexes(const Facts& facts, std::vector<Problem>& out) {
