@@ -63,30 +63,25 @@ Json subject_entry(const NodeStatus& status, const activity::Subject& subject, c
   return out;
 }
 
-void add_resources(Json& out, const NodeStatus& status, const Totals& totals) {
+void add_resources(Json& out, const NodeStatus& status, const Json& sums) {
+  const Json tables = sums_of(status.shards, Document::compact);
   const activity::ProcessUse& process = status.process;
   const Traffic traffic = traffic_of(status);
   out["cpu"] = {{"seconds", process.cpu_seconds}, {"cores", process.cores}};
   out["memory"] = {{"resident_bytes", status.resident_bytes},
                    {"anonymous_bytes", process.anonymous_bytes},
                    {"limit_bytes", process.memory_limit_bytes}};
-  out["disk"] = {{"data_bytes", totals.data_bytes + totals.log_bytes},
+  out["disk"] = {{"data_bytes", sums.at("disk_used_bytes")},
                  {"free_bytes", status.disk_free_bytes},
                  {"total_bytes", status.disk_total_bytes},
                  {"read_bytes", process.disk_read_bytes},
-                 {"written_bytes", process.disk_written_bytes}};
-  std::uint64_t table_bytes = 0;
-  std::uint64_t reclaimable_bytes = 0;
-  for (const auto& shard : status.shards) {
-    table_bytes += shard.store.file_bytes;
-    reclaimable_bytes += shard.store.reclaimable_bytes;
-  }
-  out["disk"]["table_bytes"] = table_bytes;
-  out["disk"]["reclaimable_bytes"] = reclaimable_bytes;
+                 {"written_bytes", process.disk_written_bytes},
+                 {"table_bytes", tables.at("file_bytes")},
+                 {"reclaimable_bytes", tables.at("reclaimable_bytes")}};
   out["network"] = {{"received_bytes", traffic.received_bytes}, {"sent_bytes", traffic.sent_bytes}};
   out["descriptors"] = {{"open", status.descriptors.open}, {"most", status.descriptors.most}};
-  out["connections"] = totals.connections;
-  out["records"] = totals.records;
+  out["connections"] = sums.at("connections");
+  out["records"] = sums.at("records");
 }
 
 void add_latencies(Json& out, const NodeStatus& status, const activity::Report& requests) {
@@ -258,17 +253,17 @@ Traffic traffic_of(const NodeStatus& status) {
 
 std::string activity_report(const NodeStatus& status) {
   const auto now = std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now());
-  const Totals totals = totals_of(status.shards);
+  const Json sums = sums_of(status.shards, Document::status);
   const activity::Report requests = requests_of(status);
   Json out = {{"run", to_hex(status.run.value)},
               {"uptime_ms", status.uptime / std::chrono::milliseconds(1)},
               {"time_ms", now.time_since_epoch().count()},
               {"shards", status.shards_total},
               {"shards_answering", status.shards.size()}};
-  add_resources(out, status, totals);
+  add_resources(out, status, sums);
   out["requests"] = {{"coordinated", requests.coordinated},
-                     {"failed", totals.failed},
-                     {"refused", totals.refused},
+                     {"failed", sums.at("failed")},
+                     {"refused", sums.at("refused")},
                      {"slow", requests.slow_total}};
   add_latencies(out, status, requests);
   out["owners"] = owner_times_of(status);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "node/ports/admin/api/json.h"
 #include "node/ports/admin/health/verdict.h"
@@ -197,22 +198,6 @@ const char* name(Stage stage) {
   return "aborting";
 }
 
-transfer::StreamsStatus streams_of(const std::vector<ShardStatus>& shards) {
-  transfer::StreamsStatus out;
-  for (const auto& shard : shards) {
-    const auto& of_shard = shard.streams;
-    out.streams.insert(out.streams.end(), of_shard.streams.begin(), of_shard.streams.end());
-    out.bytes_a_second_most += of_shard.bytes_a_second_most;
-    out.batches += of_shard.batches;
-    out.records += of_shard.records;
-    out.bytes += of_shard.bytes;
-    out.failures += of_shard.failures;
-    out.serving += of_shard.serving;
-  }
-  std::ranges::sort(out.streams, {}, &transfer::StreamStatus::partition);
-  return out;
-}
-
 std::string changes_document(NodeId self, const topology::Answer& answer,
                              const std::string& balancing) {
   Json out = node_document(self);
@@ -232,17 +217,17 @@ std::string changes_document(NodeId self, const topology::Answer& answer,
 }
 
 std::string transfers_document(const NodeStatus& status) {
-  const auto streams = streams_of(status.shards);
+  std::vector<transfer::StreamStatus> streams;
+  for (const auto& shard : status.shards) {
+    streams.insert(streams.end(), shard.streams.streams.begin(), shard.streams.streams.end());
+  }
+  std::ranges::sort(streams, {}, &transfer::StreamStatus::partition);
   Json out = node_document(status.node);
   out["epoch"] = status.view == nullptr ? Json() : epoch_json(status.view->epoch->number());
   out["changes"] = changes_json(status.changes);
   out["streams"] = Json::array();
-  for (const auto& stream : streams.streams) out["streams"].push_back(stream_of(stream));
-  out["serving"] = streams.serving;
-  out["bytes_a_second_most"] = streams.bytes_a_second_most;
-  out["records"] = streams.records;
-  out["bytes"] = streams.bytes;
-  out["failures"] = streams.failures;
+  for (const auto& stream : streams) out["streams"].push_back(stream_of(stream));
+  out.update(sums_of(status.shards, Document::transfers));
   return indented(out);
 }
 

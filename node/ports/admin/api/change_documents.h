@@ -1,7 +1,6 @@
 #pragma once
 
 #include <string>
-#include <vector>
 
 #include "node/process/node.h"
 
@@ -9,9 +8,6 @@ namespace coterie::admin {
 
 /// Returns the name that the stage has in JSON: "stable", "open", "cut_over" or "aborting".
 [[nodiscard]] const char* name(Stage stage);
-
-/// Merges the stream status of all shards of a node into one. The streams are sorted by partition.
-[[nodiscard]] transfer::StreamsStatus streams_of(const std::vector<ShardStatus>& shards);
 
 /// Returns the response to GET and POST /v1/changes. It lists the staged changes, the plan for them
 /// and its effects, and the changes in progress. `balancing` is the result of balancing_text().

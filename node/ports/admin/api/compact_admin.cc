@@ -26,35 +26,30 @@ const char* compaction_state(const NodeStatus& status) {
 }  // namespace
 
 std::string compact_document(const NodeStatus& status) {
-  std::uint64_t file_bytes = 0;
-  std::uint64_t reclaimable_bytes = 0;
-  std::uint64_t flushed_bytes = 0;
   Compaction all;
   for (const auto& shard : status.shards) {
     const Compaction& own = shard.store.compaction;
-    file_bytes += shard.store.file_bytes;
-    reclaimable_bytes += shard.store.reclaimable_bytes;
-    flushed_bytes += shard.leftover_bytes;
     all.progress += own.progress / static_cast<double>(status.shards.size());
     all.bytes_before += own.bytes_before;
     all.bytes_after += own.bytes_after;
     if (own.failure.empty() || !all.failure.empty()) continue;
     all.failure = "shard " + std::to_string(shard.shard.value) + ": " + own.failure;
   }
-  const Json out = {{"format", 1},
-                    {"node", to_hex(status.node)},
-                    {"name", short_name(status.node)},
-                    {"run", to_hex(status.run.value)},
-                    {"shards", status.shards_total},
-                    {"shards_answering", status.shards.size()},
-                    {"file_bytes", file_bytes},
-                    {"reclaimable_bytes", reclaimable_bytes},
-                    {"flushed_bytes", flushed_bytes},
-                    {"state", compaction_state(status)},
-                    {"progress", all.progress},
-                    {"bytes_before", all.bytes_before},
-                    {"bytes_after", all.bytes_after},
-                    {"failure", all.failure}};
+  Json out = {{"format", 1},
+              {"node", to_hex(status.node)},
+              {"name", short_name(status.node)},
+              {"run", to_hex(status.run.value)},
+              {"shards", status.shards_total},
+              {"shards_answering", status.shards.size()},
+              {"file_bytes", summed},
+              {"reclaimable_bytes", summed},
+              {"flushed_bytes", summed},
+              {"state", compaction_state(status)},
+              {"progress", all.progress},
+              {"bytes_before", all.bytes_before},
+              {"bytes_after", all.bytes_after},
+              {"failure", all.failure}};
+  out.update(sums_of(status.shards, Document::compact));
   return indented(out);
 }
 

@@ -68,16 +68,18 @@ Json clock_of(const ClockStatus& clock) {
 
 /// Describes the deleted and expired records that have not been purged yet, and which absent nodes
 /// are holding up the purge.
-Json tombstones_of(const Totals& totals, WallTime now) {
+Json tombstones_of(const NodeStatus& status, WallTime now) {
   Json waiting = Json::array();
-  for (const auto& [node, each] : totals.tombstones) {
+  for (const auto& [node, each] : waiting_tombstones(status)) {
     const auto age = std::chrono::duration_cast<std::chrono::seconds>(now - each.since).count();
     waiting.push_back({{"node", to_hex(node)},
                        {"name", short_name(node)},
                        {"records", each.records},
                        {"waiting_s", std::max<std::int64_t>(0, age)}});
   }
-  return {{"waiting", std::move(waiting)}, {"differing", totals.tombstones_differing}};
+  std::uint64_t differing = 0;
+  for (const auto& shard : status.shards) differing += shard.purge.differing;
+  return {{"waiting", std::move(waiting)}, {"differing", differing}};
 }
 
 Json scrub_report(const NodeStatus& status) {
@@ -130,15 +132,10 @@ Json refusals_between_nodes(const TlsStatus& tls) {
 
 /// Describes the parts of a node's state that only the node itself knows.
 Json report_of(const NodeStatus& status, WallTime now) {
-  const Totals totals = totals_of(status.shards);
   Json shards = Json::array();
-  std::uint64_t applies = 0;
-  std::uint64_t votes_lost = 0;
-  std::uint64_t runs = 0;
+  Encryption encryption = Encryption::off;
   for (const auto& shard : status.shards) {
-    runs += shard.store.runs;
-    applies += shard.coordinator.applies;
-    votes_lost += shard.coordinator.rounds_lost;
+    if (encryption != Encryption::converting) encryption = shard.store.encryption;
     shards.push_back({{"shard", shard.shard.value},
                       {"state", name(shard.store.state)},
                       {"reason", shard.store.reason},
@@ -148,38 +145,40 @@ Json report_of(const NodeStatus& status, WallTime now) {
                       {"unsure_copies", shard.unsure_copies},
                       {"copies_in_doubt", shard.copies_in_doubt}});
   }
-  return {{"wall_ms", now.time_since_epoch().count()},
-          {"run", to_hex(status.run.value)},
-          {"uptime_s", std::chrono::duration_cast<std::chrono::seconds>(status.uptime).count()},
-          {"memory_bytes", status.resident_bytes},
-          {"disk_used_bytes", totals.data_bytes + totals.log_bytes},
-          {"large_value_bytes", totals.value_bytes},
-          {"table_runs", runs},
-          {"encryption", name(totals.encryption)},
-          {"disk_free_bytes", status.disk_free_bytes},
-          {"records", totals.records},
-          {"connections", totals.connections},
-          {"queue", totals.operations},
-          {"waiting_for_disk", totals.waiting_for_log},
-          {"gets", latency_of(totals.get_latency)},
-          {"puts", latency_of(totals.put_latency)},
-          {"failed", totals.failed},
-          {"refused", totals.refused},
-          {"applies", applies},
-          {"votes_lost", votes_lost},
-          {"hints_left", totals.hints_left},
-          {"hints_waiting", totals.hints_waiting},
-          {"read_repairs", totals.repairs},
-          {"damaged_records", totals.damaged_records},
-          {"tombstones", tombstones_of(totals, now)},
-          {"scrub", scrub_report(status)},
-          {"local_health", status.local_health},
-          {"clock", clock_of(status.clock)},
-          {"certificates", certificates_of(status.tls)},
-          {"tls_mode", tls_mode_of(status.config.tls)},
-          {"tls_refusals", refusals_between_nodes(status.tls)},
-          {"s3", s3_port_of(status)},
-          {"shards", std::move(shards)}};
+  Json out = {{"wall_ms", now.time_since_epoch().count()},
+              {"run", to_hex(status.run.value)},
+              {"uptime_s", std::chrono::duration_cast<std::chrono::seconds>(status.uptime).count()},
+              {"memory_bytes", status.resident_bytes},
+              {"disk_used_bytes", summed},
+              {"large_value_bytes", summed},
+              {"table_runs", summed},
+              {"encryption", name(encryption)},
+              {"disk_free_bytes", status.disk_free_bytes},
+              {"records", summed},
+              {"connections", summed},
+              {"queue", summed},
+              {"waiting_for_disk", summed},
+              {"gets", latency_of(histogram_of(status, &ShardStatus::get_latency))},
+              {"puts", latency_of(histogram_of(status, &ShardStatus::put_latency))},
+              {"failed", summed},
+              {"refused", summed},
+              {"applies", summed},
+              {"votes_lost", summed},
+              {"hints_left", summed},
+              {"hints_waiting", summed},
+              {"read_repairs", summed},
+              {"damaged_records", summed},
+              {"tombstones", tombstones_of(status, now)},
+              {"scrub", scrub_report(status)},
+              {"local_health", status.local_health},
+              {"clock", clock_of(status.clock)},
+              {"certificates", certificates_of(status.tls)},
+              {"tls_mode", tls_mode_of(status.config.tls)},
+              {"tls_refusals", refusals_between_nodes(status.tls)},
+              {"s3", s3_port_of(status)},
+              {"shards", std::move(shards)}};
+  out.update(sums_of(status.shards, Document::status));
+  return out;
 }
 
 Json files_of(const FileStatus& files) {

@@ -62,18 +62,6 @@ HandoffStatus handoff_of(const std::vector<ShardStatus>& shards) {
   for (const auto& shard : shards) {
     const auto& of_shard = shard.handoff;
     out.is_paused = out.is_paused || of_shard.is_paused;
-    out.book.left += of_shard.book.left;
-    out.book.coalesced += of_shard.book.coalesced;
-    out.book.dropped += of_shard.book.dropped;
-    out.book.not_taken += of_shard.book.not_taken;
-    out.records.kept += of_shard.records.kept;
-    out.records.refused += of_shard.records.refused;
-    out.records.held += of_shard.records.held;
-    out.replayed += of_shard.replayed;
-    out.replayed_bytes += of_shard.replayed_bytes;
-    out.failures += of_shard.failures;
-    out.forgotten += of_shard.forgotten;
-    out.needs_repair += of_shard.needs_repair;
     out.marked_partitions += of_shard.marked_partitions;
     out.marked_since = std::min(out.marked_since, of_shard.marked_since);
     for (const auto& target : of_shard.targets) {
@@ -105,14 +93,7 @@ std::string handoff_document(const NodeStatus& status, WallTime now) {
                               {"hints_a_second", target.hints_a_second},
                               {"bytes_a_second", target.bytes_a_second}});
   }
-  out["left"] = handoff.book.left;
-  out["dropped"] = handoff.book.dropped;
-  out["records_kept"] = handoff.records.kept;
-  out["records_refused"] = handoff.records.refused;
-  out["replayed"] = handoff.replayed;
-  out["replayed_bytes"] = handoff.replayed_bytes;
-  out["failures"] = handoff.failures;
-  out["needs_repair"] = handoff.needs_repair;
+  out.update(sums_of(status.shards, Document::handoff));
   return indented(out);
 }
 

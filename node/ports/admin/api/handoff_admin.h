@@ -10,8 +10,8 @@
 /// The handlers for /v1/handoff on the admin door. They report on and control hinted handoff.
 namespace coterie::admin {
 
-/// Combines the handoff status of all shards. An owner that missed writes has one entry for each
-/// kind of hint.
+/// Combines the handoff status of all shards, but leaves out the counters. An owner that missed
+/// writes has one entry for each kind of hint.
 [[nodiscard]] transfer::HandoffStatus handoff_of(const std::vector<ShardStatus>& shards);
 
 /// Returns the handoff status as JSON, in response to a GET. `now` is this node's wall-clock time.

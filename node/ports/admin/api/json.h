@@ -1,11 +1,14 @@
 #pragma once
 
+#include <cstddef>
+#include <cstdint>
 #include <span>
 #include <string>
 
 #include <nlohmann/json.hpp>
 
 #include "base/ids.h"
+#include "node/ports/admin/metrics/shard_counters.h"
 
 /// Prints the JSON of the admin port, and builds the parts that many documents share. This header
 /// is slow to compile, so no other header may include it.
@@ -43,5 +46,19 @@ using Json = nlohmann::ordered_json;
   for (const NodeId node : nodes) out.push_back(to_hex(node));
   return out;
 }
+
+/// Adds up each counter of `document` over the shards, and returns the fields. Json::update() puts
+/// them at the end of a document, unless it already has such a field, with the value `summed`.
+[[nodiscard]] inline Json sums_of(std::span<const ShardStatus> shards, Document document) {
+  Json out = Json::object();
+  for (const ShardCounter& counter : shard_counters()) {
+    if (counter.field.document != document) continue;
+    std::uint64_t sum = 0;
+    for (const ShardStatus& shard : shards) sum += counter.read(shard);
+    out[std::string(counter.field.name)] = sum;
+  }
+  return out;
+}
+inline constexpr std::nullptr_t summed = nullptr;
 
 }  // namespace coterie::admin

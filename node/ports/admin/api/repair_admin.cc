@@ -139,22 +139,8 @@ AntiEntropyStatus anti_entropy_of(const std::vector<ShardStatus>& shards) {
     out.is_paused = out.is_paused || of_shard.is_paused;
     if (!out.running) out.running = of_shard.running;
     if (of_shard.command) add(out.command, *of_shard.command);
-    out.waiting_rounds += of_shard.waiting_rounds;
     out.verified.insert(of_shard.verified.begin(), of_shard.verified.end());
     out.refilling.insert(out.refilling.end(), of_shard.refilling.begin(), of_shard.refilling.end());
-    out.damaged_waiting += of_shard.damaged_waiting;
-    out.damaged_refilled += of_shard.damaged_refilled;
-    out.copies_refilled += of_shard.copies_refilled;
-    out.rounds += of_shard.rounds;
-    out.rounds_failed += of_shard.rounds_failed;
-    out.partitions_compared += of_shard.partitions_compared;
-    out.partitions_equal += of_shard.partitions_equal;
-    out.keys_looked_at += of_shard.keys_looked_at;
-    out.keys_differing += of_shard.keys_differing;
-    out.keys_failed += of_shard.keys_failed;
-    out.records_pulled += of_shard.records_pulled;
-    out.records_pushed += of_shard.records_pushed;
-    out.bytes += of_shard.bytes;
   }
   std::ranges::sort(out.refilling);
   return out;
@@ -183,11 +169,7 @@ std::string repair_document(const NodeStatus& status, WallTime now, const MayRea
                      {"now_ms", now.time_since_epoch().count()}};
   out["refilling"] = Json::array();
   for (const auto partition : repair.refilling) out["refilling"].push_back(partition.value);
-  out["damaged_waiting"] = repair.damaged_waiting;
-  out["rounds"] = repair.rounds;
-  out["rounds_failed"] = repair.rounds_failed;
-  out["keys_differing"] = repair.keys_differing;
-  out["bytes"] = repair.bytes;
+  out.update(sums_of(status.shards, Document::repair));
   return indented(out);
 }
 

@@ -12,7 +12,7 @@
 namespace coterie::admin {
 
 /// Combines the anti-entropy status of all shards, including the progress of a repair or verify
-/// that an operator started.
+/// that an operator started. It leaves out the counters.
 [[nodiscard]] transfer::AntiEntropyStatus anti_entropy_of(const std::vector<ShardStatus>& shards);
 
 /// Returns the response to GET /v1/repair. `now` is this node's wall-clock time. `may_read` says

@@ -57,8 +57,6 @@ ScrubStatus scrub_of(const std::vector<ShardStatus>& shards) {
     out.is_enabled = out.is_enabled || of_shard.is_enabled;
     if (of_shard.walk) add(out.walk, *of_shard.walk);
     if (of_shard.last) add(out.last, *of_shard.last);
-    add(out.total, of_shard.total);
-    out.passes += of_shard.passes;
     if (!of_shard.last_trouble.empty()) out.last_trouble = of_shard.last_trouble;
   }
   return out;
@@ -83,14 +81,7 @@ std::string scrub_document(const NodeStatus& status, WallTime now) {
                                 {"ended_ms", ms_of(scrub.last->ended)}};
     put(last, scrub.last->found);
   }
-  std::size_t waiting = 0;
-  std::uint64_t refilled = 0;
-  for (const auto& shard : status.shards) {
-    waiting += shard.anti_entropy.damaged_waiting;
-    refilled += shard.anti_entropy.damaged_refilled;
-  }
-  out["damaged_waiting"] = waiting;
-  out["damaged_refilled"] = refilled;
+  out.update(sums_of(status.shards, Document::scrub));
   out["last_trouble"] = scrub.last_trouble;
   return indented(out);
 }

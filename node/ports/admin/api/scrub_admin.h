@@ -11,7 +11,7 @@
 namespace coterie::admin {
 
 /// Combines the scrub status of all shards. If a scrub is running on any shard, the result shows it
-/// as running.
+/// as running. It leaves out the counters.
 [[nodiscard]] transfer::ScrubStatus scrub_of(const std::vector<ShardStatus>& shards);
 
 /// Returns the JSON answer to GET /v1/scrub: the progress of the running scrub and the results of

@@ -111,38 +111,21 @@ Facts facts_of(const NodeStatus& status) {
   return out;
 }
 
-Totals totals_of(const std::vector<ShardStatus>& shards) {
-  Totals out;
-  for (const auto& shard : shards) {
-    out.records += shard.store.records;
-    out.log_bytes += shard.store.log_bytes;
-    out.data_bytes += shard.store.data_bytes() + shard.store.dead_value_bytes;
-    out.value_bytes += shard.store.value_bytes + shard.store.dead_value_bytes;
-    if (out.encryption != Encryption::converting) out.encryption = shard.store.encryption;
-    out.overlay_bytes += shard.store.overlay_bytes;
-    out.connections += shard.connections;
-    out.operations += shard.operations;
-    out.waiting_for_log += shard.waiting_for_log;
-    out.gets += shard.gets;
-    out.puts += shard.puts;
-    out.scans += shard.scans;
-    out.failed += shard.failed;
-    out.refused += shard.refused;
-    out.hints_left += shard.hints_left;
-    out.hints_waiting += shard.handoff.hints();
-    out.repairs += shard.coordinator.repairs;
-    out.damaged_records += shard.held.damaged_records;
-    out.unsure_copies += shard.unsure_copies;
-    out.copies_in_doubt += shard.copies_in_doubt;
+WaitingTombstones waiting_tombstones(const NodeStatus& status) {
+  WaitingTombstones out;
+  for (const auto& shard : status.shards) {
     for (const auto& [node, waiting] : shard.purge.waiting) {
-      auto& all = out.tombstones.try_emplace(node, 0, waiting.since).first->second;
+      auto& all = out.try_emplace(node, 0, waiting.since).first->second;
       all.records += waiting.records;
       all.since = std::min(all.since, waiting.since);
     }
-    out.tombstones_differing += shard.purge.differing;
-    out.get_latency.add(shard.get_latency);
-    out.put_latency.add(shard.put_latency);
   }
+  return out;
+}
+
+Histogram histogram_of(const NodeStatus& status, Histogram ShardStatus::*which) {
+  Histogram out;
+  for (const auto& shard : status.shards) out.add(shard.*which);
   return out;
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "node/ports/admin/metrics/metrics_page.h"
+#include "node/process/node.h"
 
 namespace coterie::admin {
 

@@ -4,6 +4,7 @@
 
 #include "node/ports/admin/health/bucket_reports.h"
 #include "node/ports/admin/metrics/metrics_page.h"
+#include "node/process/node.h"
 
 namespace coterie::admin {
 

@@ -2,18 +2,22 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
 
 #include "base/env/posix/system.h"
+#include "node/ports/admin/api/activity_admin.h"
+#include "node/ports/admin/api/change_documents.h"
 #include "node/ports/admin/health/facts.h"
 #include "node/ports/admin/health/tls_facts.h"
-#include "node/ports/admin/metrics/activity_metrics.h"
 #include "node/ports/admin/metrics/autopilot_metrics.h"
 #include "node/ports/admin/metrics/bucket_metrics.h"
 #include "node/ports/admin/metrics/feed_metrics.h"
 #include "node/ports/admin/metrics/file_metrics.h"
 #include "node/ports/admin/metrics/index_metrics.h"
 #include "node/ports/admin/metrics/metrics_page.h"
-#include "node/ports/admin/metrics/shard_metrics.h"
+#include "node/ports/admin/metrics/shard_counters.h"
 
 namespace coterie::admin {
 namespace {
@@ -116,13 +120,160 @@ void write_sites(Page& page, const NodeStatus& status, std::span<const SiteHealt
       [](const SiteHealth& site) { return site.nodes_alive; });
   each_site("site_voters_survive", "1 if a majority of the voters would be left without this site.",
             [](const SiteHealth& site) { return site.voters_survive ? 1 : 0; });
-  gauges(page, status, "unconfirmed_seconds",
-         "Age of the oldest write that this shard has acknowledged and no other site has "
-         "confirmed, or 0. Only with several sites.",
-         [](const ShardStatus& shard) {
-           const auto age = shard.wall - shard.unconfirmed_since.value_or(shard.wall);
-           return std::max(0.0, std::chrono::duration<double>(age).count());
-         });
+  page.each("unconfirmed_seconds",
+            "Age of the oldest write that this shard has acknowledged and no other site has "
+            "confirmed, or 0. Only with several sites.",
+            status.shards, shard_label, [](const ShardStatus& shard) {
+              const auto age = shard.wall - shard.unconfirmed_since.value_or(shard.wall);
+              return std::max(0.0, std::chrono::duration<double>(age).count());
+            });
+}
+
+void write_requests(Page& page, const NodeStatus& status) {
+  page.head("requests_total", "counter", "Client requests that this node coordinated.");
+  for (const auto& shard : status.shards) {
+    const std::string which = shard_label(shard) + ",";
+    page.line("requests_total", which + label("operation", "get"), shard.gets);
+    page.line("requests_total", which + label("operation", "put"), shard.puts);
+    page.line("requests_total", which + label("operation", "scan"), shard.scans);
+  }
+}
+
+void write_durations(Page& page, const NodeStatus& status) {
+  page.head("request_duration_seconds", "histogram",
+            "Time from the arrival of a client request at this node to its answer, in seconds.");
+  const std::string latency = "request_duration_seconds";
+  write_histogram(page, latency, label("operation", "get"),
+                  histogram_of(status, &ShardStatus::get_latency));
+  write_histogram(page, latency, label("operation", "put"),
+                  histogram_of(status, &ShardStatus::put_latency));
+  page.head("loop_turn_seconds", "histogram",
+            "Time that a shard was busy before it looked for new requests again, in seconds.");
+  for (const auto& shard : status.shards) {
+    write_histogram(page, "loop_turn_seconds", shard_label(shard), shard.turns);
+  }
+  page.head("loop_turn_longest_seconds", "gauge",
+            "Longest time since the start that a shard was busy before it looked for new requests, "
+            "in seconds.");
+  for (const auto& shard : status.shards) {
+    page.line("loop_turn_longest_seconds", shard_label(shard),
+              std::chrono::duration<double>(shard.turns.greatest()).count());
+  }
+}
+
+void write_tombstones(Page& page, const NodeStatus& status) {
+  page.head("tombstones_waiting", "gauge",
+            "Deleted and expired records that can be purged only when this owner is back.");
+  for (const auto& [node, waiting] : waiting_tombstones(status)) {
+    page.line("tombstones_waiting", label("for", to_hex(node)), waiting.records);
+  }
+}
+
+void write_changes(Page& page, const NodeStatus& status) {
+  page.head("changes", "gauge", "Number of changes of owners in progress, by stage.");
+  for (const auto stage : {Stage::open, Stage::cut_over, Stage::aborting}) {
+    const auto count = std::ranges::count(status.changes, stage, &ChangeProgress::stage);
+    page.line("changes", label("stage", admin::name(stage)), count);
+  }
+  page.gauge("changes_paused", "Number of changes of owners that an operator has paused.",
+             std::ranges::count(status.changes, true, &ChangeProgress::is_paused));
+  std::size_t waiting = 0;
+  for (const auto& change : status.changes) waiting += change.partitions - change.ready;
+  page.gauge("change_partitions_waiting",
+             "Partitions that are not ready for the next stage of their change of owners.",
+             waiting);
+  page.head("streams", "gauge", "Partitions that this node receives as a new owner, by phase.");
+  for (const auto& shard : status.shards) {
+    using enum transfer::StreamStatus::Phase;
+    for (const auto phase : {queued, streaming, held, paused, covered}) {
+      const auto count =
+          std::ranges::count(shard.streams.streams, phase, &transfer::StreamStatus::phase);
+      page.line("streams", shard_label(shard) + "," + label("phase", transfer::name(phase)), count);
+    }
+  }
+}
+
+void write_store_states(Page& page, const NodeStatus& status) {
+  page.head("store_state", "gauge",
+            "State of the shard's store. The current state has the value 1, the others 0.");
+  for (const auto& shard : status.shards) {
+    const std::string which = shard_label(shard) + ",";
+    const auto line = [&](std::string_view state, StoreState is) {
+      page.line("store_state", which + label("state", state), shard.store.state == is ? 1 : 0);
+    };
+    line("healthy", StoreState::healthy);
+    line("read_only", StoreState::read_only);
+    line("stopped", StoreState::stopped);
+  }
+}
+
+void write_process(Page& page, const NodeStatus& status) {
+  const activity::ProcessUse& use = status.process;
+  page.process("cpu_seconds_total", "CPU time of the process, in user and system mode, in seconds.",
+               use.cpu_seconds);
+  page.process(
+      "resident_memory_bytes",
+      "Memory of the process that is in RAM, in bytes. It includes cached pages of the tables.",
+      status.resident_bytes);
+  page.process("virtual_memory_bytes", "Address space that the process has mapped, in bytes.",
+               use.virtual_bytes);
+  page.process("virtual_memory_max_bytes", "Address space that the process may map, in bytes.",
+               use.virtual_limit_bytes);
+  page.process("start_time_seconds", "Start of the process, in seconds since 1970.",
+               std::chrono::duration<double>(status.started.time_since_epoch()).count());
+  page.process("threads", "Number of threads of the process.", use.threads);
+  page.gauge("cpu_cores", "Number of cores that the process may use.", use.cores);
+  page.gauge(
+      "anonymous_memory_bytes",
+      "Memory of the process without cached pages of files, in bytes. The system cannot drop it.",
+      use.anonymous_bytes);
+  page.gauge("memory_limit_bytes",
+             "The lowest of limits.memory_bytes, the cgroup's limit and the machine's memory.",
+             use.memory_limit_bytes);
+  page.counter("major_page_faults_total",
+               "Times that a thread waited until a page was read from disk.", use.major_faults);
+  page.gauge("disk_size_bytes", "Size of the disk that holds the data directory, in bytes.",
+             status.disk_total_bytes);
+  page.counter("disk_read_bytes_total", "Data that the process read from disks, in bytes.",
+               use.disk_read_bytes);
+  page.counter("disk_written_bytes_total", "Data that the process wrote to disks, in bytes.",
+               use.disk_written_bytes);
+}
+
+void write_bucket_latencies(Page& page, const Epoch& epoch, const activity::Report& requests) {
+  const std::string metric = "client_request_duration_seconds";
+  const auto& bounds = activity::Latencies::bounds_us;
+  page.head(metric, "histogram",
+            "Time from the arrival of a client request to its answer, in seconds. A request counts "
+            "only at the node that the client asked.");
+  for (const auto& series : requests.series) {
+    const Bucket* bucket = epoch.bucket(series.bucket);
+    if (bucket == nullptr) continue;
+    const std::string which = fmt::format("{},{},{}", label("bucket", bucket->name),
+                                          label("operation", activity::name(series.operation)),
+                                          label("protocol", series.protocol));
+    std::uint64_t count = 0;
+    for (std::size_t i = 0; i <= bounds.size(); ++i) {
+      count += series.latencies.counts[i];
+      const std::string bound =
+          i == bounds.size() ? "+Inf" : fmt::format("{}", static_cast<double>(bounds[i]) / 1e6);
+      page.line(metric + "_bucket", fmt::format("{},{}", which, label("le", bound)), count);
+    }
+    page.line(metric + "_sum", which, static_cast<double>(series.latencies.sum_us) / 1e6);
+    page.line(metric + "_count", which, count);
+  }
+}
+
+void write_traffic(Page& page, const NodeStatus& status) {
+  // The counters below are sums over all shards. If a shard's status were missing, the sums would
+  // drop, and Prometheus would mistake that for a restart.
+  if (status.view == nullptr || status.shards.size() < status.shards_total) return;
+  const Traffic traffic = traffic_of(status);
+  page.counter("network_received_bytes_total",
+               "Data received from clients and other nodes, in bytes.", traffic.received_bytes);
+  page.counter("network_sent_bytes_total", "Data sent to clients and other nodes, in bytes.",
+               traffic.sent_bytes);
+  write_bucket_latencies(page, *status.view->epoch, requests_of(status));
 }
 
 void write_gossip(Page& page, const NodeStatus& status) {
@@ -205,9 +356,20 @@ void write_clock(Page& page, const NodeStatus& status) {
   for (const auto& peer : clock.peers) {
     page.line("clock_peer_error_seconds", label("peer", to_hex(peer.node)), seconds(peer.error));
   }
-  counters(page, status, "clock_readings_clamped_total",
-           "Timestamps that this node corrected because its clock was wrong.",
-           [](const ShardStatus& s) { return s.clock_readings_clamped; });
+}
+
+/// Writes the metrics that have their place before the counter `next`, but are not in its table.
+void write_before(std::string_view next, Page& page, const NodeStatus& status) {
+  if (next == "requests_failed_total") write_requests(page, status);
+  if (next == "requests_parked") write_durations(page, status);
+  if (next == "tombstones_differing") write_tombstones(page, status);
+  if (next == "streams_serving") write_changes(page, status);
+  if (next == "snapshots") write_store_states(page, status);
+  if (next == "requests_slow_total") write_process(page, status);
+  if (next != "clock_readings_clamped_total") return;
+  write_traffic(page, status);
+  write_gossip(page, status);
+  write_clock(page, status);
 }
 
 }  // namespace
@@ -218,10 +380,11 @@ std::string metrics_text(const NodeStatus& status, const Verdict& verdict,
   write_node(page, status);
   write_cluster(page, status, verdict);
   write_sites(page, status, verdict.sites);
-  write_shards(page, status);
-  write_activity(page, status);
-  write_gossip(page, status);
-  write_clock(page, status);
+  for (const ShardCounter& counter : shard_counters()) {
+    if (counter.metric.empty()) continue;
+    write_before(counter.metric, page, status);
+    page.each(counter.metric, counter.help, status.shards, shard_label, counter.read);
+  }
   write_tls(page, status.tls);
   write_files(page, status.files);
   write_feeds(page, feeds);

@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 
 #include "base/histogram.h"
-#include "node/process/node.h"
+#include "node/shard/shard_status.h"
 
 namespace coterie::admin {
 
@@ -39,6 +39,13 @@ class Page {
     head(name, "counter", help);
     line(name, "", value);
   }
+  /// Writes a metric with one line for each item. It is a counter if its name ends in `_total`.
+  template <class Items, class Labels, class Figure>
+  void each(std::string_view name, std::string_view help, const Items& items, Labels labels,
+            Figure figure) {
+    head(name, name.ends_with("_total") ? "counter" : "gauge", help);
+    for (const auto& item : items) line(name, labels(item), figure(item));
+  }
   [[nodiscard]] std::string take() { return std::move(text_); }
 
  private:
@@ -52,25 +59,5 @@ class Page {
 /// Writes the lines of a histogram. `which` holds its labels.
 void write_histogram(Page& page, const std::string& name, const std::string& which,
                      const Histogram& histogram);
-
-/// Writes one metric that has a value for each shard.
-template <class Figure>
-void each_shard(Page& page, const NodeStatus& status, std::string_view type, std::string_view name,
-                std::string_view help, Figure figure) {
-  page.head(name, type, help);
-  for (const auto& shard : status.shards) page.line(name, shard_label(shard), figure(shard));
-}
-
-template <class Figure>
-void counters(Page& page, const NodeStatus& status, std::string_view name, std::string_view help,
-              Figure figure) {
-  each_shard(page, status, "counter", name, help, figure);
-}
-
-template <class Figure>
-void gauges(Page& page, const NodeStatus& status, std::string_view name, std::string_view help,
-            Figure figure) {
-  each_shard(page, status, "gauge", name, help, figure);
-}
 
 }  // namespace coterie::admin
