@@ -59,7 +59,7 @@ class Asker {
                                                    Deadline deadline);
 
   Node& node_;
-  std::size_t reader_;  // the index of the task that make_reader() makes
+  std::size_t reader_;  // the index of the task through which each shard reads records
   std::shared_ptr<Waiting> waiting_;
 };
 

@@ -2,7 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "node/ports/admin/api/handoff_admin.h"
+#include "node/ports/admin/api/upkeep_admin.h"
 #include "tests/unit/admin/samples.h"
 #include "tools/cluster_admin/views/transfer_views.h"
 

@@ -2,7 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "node/ports/admin/api/repair_admin.h"
+#include "node/ports/admin/api/upkeep_admin.h"
 #include "storage/records/key.h"
 #include "tests/unit/admin/samples.h"
 #include "tools/cluster_admin/views/repair_views.h"

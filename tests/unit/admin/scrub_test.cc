@@ -3,7 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "node/ports/admin/api/documents.h"
-#include "node/ports/admin/api/scrub_admin.h"
+#include "node/ports/admin/api/upkeep_admin.h"
 #include "node/ports/admin/metrics/metrics.h"
 #include "tests/unit/admin/samples.h"
 #include "tools/cluster_admin/commands/scrub_command.h"

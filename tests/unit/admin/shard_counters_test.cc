@@ -13,11 +13,8 @@
 #include <nlohmann/json.hpp>
 
 #include "node/ports/admin/api/change_documents.h"
-#include "node/ports/admin/api/compact_admin.h"
 #include "node/ports/admin/api/documents.h"
-#include "node/ports/admin/api/handoff_admin.h"
-#include "node/ports/admin/api/repair_admin.h"
-#include "node/ports/admin/api/scrub_admin.h"
+#include "node/ports/admin/api/upkeep_admin.h"
 #include "node/ports/admin/metrics/metrics.h"
 #include "tests/unit/admin/samples.h"
 

@@ -3,6 +3,7 @@
 #include "base/error.h"
 #include "node/control/orders/topology.h"
 #include "node/ports/admin/api/orders.h"
+#include "node/ports/admin/api/source.h"
 
 namespace coterie::admin {
 

@@ -9,7 +9,7 @@
 #include "node/ports/admin/api/autopilot_admin.h"
 #include "node/ports/admin/api/change_documents.h"
 #include "node/ports/admin/api/json.h"
-#include "node/ports/admin/api/scrub_admin.h"
+#include "node/ports/admin/api/upkeep_admin.h"
 #include "node/ports/admin/health/facts.h"
 #include "node/ports/admin/health/verdict.h"
 #include "node/ports/admin/indexes/index_orders.h"

@@ -54,23 +54,4 @@ Result<std::uint64_t> number_in(const Order& order, const std::string& name) {
   return wrong_order("\"" + name + "\" should be a whole number");
 }
 
-Result<std::uint64_t> sum_over_shards(const Source& source, ShardOrder task) {
-  const auto outcomes = source.on_all_shards(std::move(task));
-  if (!outcomes) return std::unexpected(outcomes.error());
-  std::uint64_t sum = 0;
-  for (const auto& outcome : *outcomes) {
-    if (!outcome && outcome.error().code != ErrorCode::not_found) {
-      return std::unexpected(outcome.error());
-    }
-    sum += outcome.value_or(0);
-  }
-  return sum;
-}
-
-Result<std::string> done_document(const std::string& action, const std::string& what,
-                                  const Result<std::uint64_t>& count) {
-  if (!count) return std::unexpected(count.error());
-  return indented({{"format", 1}, {"action", action}, {what, *count}});
-}
-
 }  // namespace coterie::admin

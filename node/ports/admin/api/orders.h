@@ -1,14 +1,14 @@
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <string>
 
 #include "base/error.h"
 #include "base/ids.h"
-#include "node/ports/admin/api/source.h"
 #include "node/ports/admin/http/http_server.h"
 
-/// Helpers that parse the JSON body of a POST request to the admin door, and format the response.
+/// Helpers that parse the JSON body of a POST request to the admin door.
 namespace coterie::admin {
 
 /// Returns `invalid_argument` with this message.
@@ -29,14 +29,5 @@ using Order = std::map<std::string, std::string>;
 [[nodiscard]] Result<bool> flag_in(const Order& order, const std::string& name);
 /// Parses the field `name` as an unsigned integer. Errors: invalid_argument.
 [[nodiscard]] Result<std::uint64_t> number_in(const Order& order, const std::string& name);
-
-/// Runs a task on all shards and returns the sum of the results. A shard that returns not_found
-/// contributes 0. All other errors, from a shard or from `source`, are passed on.
-[[nodiscard]] Result<std::uint64_t> sum_over_shards(const Source& source, ShardOrder task);
-
-/// Returns the JSON answer to an order: {"format": 1, "action": ..., `what`: `count`}.
-/// If `count` is an error, returns that error.
-[[nodiscard]] Result<std::string> done_document(const std::string& action, const std::string& what,
-                                                const Result<std::uint64_t>& count);
 
 }  // namespace coterie::admin

@@ -2,8 +2,7 @@
 
 #include <algorithm>
 
-#include "node/ports/admin/api/handoff_admin.h"
-#include "node/ports/admin/api/repair_admin.h"
+#include "node/ports/admin/api/upkeep_admin.h"
 #include "node/ports/admin/health/facts.h"
 
 namespace coterie::admin {

@@ -5,8 +5,7 @@
 
 #include "base/wire/upgrade_hold.h"
 #include "node/common/features.h"
-#include "node/ports/admin/api/handoff_admin.h"
-#include "node/ports/admin/api/repair_admin.h"
+#include "node/ports/admin/api/upkeep_admin.h"
 #include "node/ports/admin/health/facts.h"
 
 namespace coterie::admin {

@@ -13,9 +13,8 @@
 #include "node/ports/admin/health/broken_links.h"
 #include "node/ports/admin/health/settings_facts.h"
 #include "node/ports/admin/health/tenants.h"
-#include "node/ports/admin/health/tls_facts.h"
-#include "node/ports/admin/health/voters.h"
 #include "node/ports/admin/indexes/index_reports.h"
+#include "node/process/node_tls.h"
 #include "ring/autopilot/situation.h"
 
 namespace coterie::admin {
@@ -236,6 +235,56 @@ void judge_votes(const Facts& facts, const Availability& now, const Impact& impa
   if (!facts.fence_obstacle) return;
   out.push_back({level, "fence_waits",
                  "node " + short_name(facts.self) + ": " + *facts.fence_obstacle, facts.self});
+}
+
+/// Reports a problem if too few voters are available to decide a new epoch.
+void judge_voters(const Facts& facts, const Availability& now, std::vector<Problem>& out) {
+  const auto voters = facts.epoch->voters();
+  std::size_t away = 0;
+  // Set if some voter is known to be running even though its gossip does not arrive. Such a voter
+  // must not be treated as lost.
+  bool runs_somewhere = false;
+  std::string names;
+  for (const MemberFacts& member : facts.members) {
+    // Count a suspected node as alive for now. If it is really dead, gossip confirms that within
+    // seconds.
+    const bool answers = member.state == SeenState::alive || member.state == SeenState::suspect;
+    if (answers || !std::ranges::binary_search(voters, member.node)) continue;
+    ++away;
+    runs_somewhere = runs_somewhere || member.silence.has_value();
+    names += " " + short_name(member.node);
+  }
+  if (2 * away < voters.size()) return;
+  out.push_back(
+      {Level::degraded,
+       "ring_frozen",
+       "the ring cannot be changed: " + std::to_string(away) + " of its " +
+           std::to_string(voters.size()) + " voters do not answer; " +
+           (now.without_quorum == 0 ? "reads and writes still work; " : "") +
+           (runs_somewhere
+                ? "some of them run, but gossip does not reach them; see the other problems"
+                : "start them again; if they are lost for good, run: cluster-admin force-lineage" +
+                      names),
+       {}});
+}
+
+/// Adds any problems with this node's own certificates to `out`. Refused connections do not count
+/// as problems, because anyone on the network can cause them.
+void judge_tls(const Facts& facts, std::vector<Problem>& out) {
+  const auto add = [&](const char* code, const std::string& words) {
+    out.push_back({Level::degraded, code,
+                   "node " + short_name(facts.self) + words +
+                       "; replace the file, and the node takes it within seconds",
+                   facts.self});
+  };
+  for (const auto& certificate : facts.tls.certificates) {
+    if (certificate.expires > facts.now) continue;
+    add("certificate_expired", ": " + expiry_words(certificate, facts.now));
+  }
+  if (!facts.tls.reload_error.empty()) {
+    add("tls_reload_failed", " cannot use its new certificate files, and may not start again: " +
+                                 facts.tls.reload_error);
+  }
 }
 
 void judge_epochs(const Facts& facts, std::vector<Problem>& out) {

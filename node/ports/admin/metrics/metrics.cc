@@ -6,16 +6,10 @@
 #include <cstdint>
 #include <string_view>
 
-#include "base/env/posix/system.h"
 #include "node/ports/admin/api/activity_admin.h"
 #include "node/ports/admin/api/change_documents.h"
 #include "node/ports/admin/health/facts.h"
-#include "node/ports/admin/health/tls_facts.h"
-#include "node/ports/admin/metrics/autopilot_metrics.h"
-#include "node/ports/admin/metrics/bucket_metrics.h"
-#include "node/ports/admin/metrics/feed_metrics.h"
-#include "node/ports/admin/metrics/file_metrics.h"
-#include "node/ports/admin/metrics/index_metrics.h"
+#include "node/ports/admin/metrics/feature_metrics.h"
 #include "node/ports/admin/metrics/metrics_page.h"
 #include "node/ports/admin/metrics/shard_counters.h"
 
@@ -385,13 +379,7 @@ std::string metrics_text(const NodeStatus& status, const Verdict& verdict,
     write_before(counter.metric, page, status);
     page.each(counter.metric, counter.help, status.shards, shard_label, counter.read);
   }
-  write_tls(page, status.tls);
-  write_files(page, status.files);
-  write_feeds(page, feeds);
-  write_buckets(page, buckets);
-  write_index_metrics(page, status);
-  write_tenants(page, status);
-  write_autopilot(page, status, SystemClock().wall_now());
+  write_features(page, status, feeds, buckets);
   return page.take();
 }
 
