@@ -168,25 +168,6 @@ void Asker::stop() {
   waiting_->changed.notify_all();
 }
 
-Source Asker::source() {
-  return {.status = [this] { return status(); },
-          .inspect = [this](PartitionId partition,
-                            Bytes key) { return inspect(partition, std::move(key)); },
-          .on_all_shards = [this](const ShardOrder& task) { return on_all_shards(task); },
-          .order = [this](const topology::Order& what) { return order(what); },
-          .order_keys = [this](const KeyOrder& what) { return order_keys(what); },
-          .stop = [this] { node_.stop(); },
-          .activity = [this] { return reports(); },
-          .read = [this](const std::vector<PageRead>& reads,
-                         Deadline deadline) { return read(reads, deadline); },
-          .unread = [this](ShardIndex shard, std::vector<wire::Notes> asked,
-                           Deadline deadline) { return unread(shard, std::move(asked), deadline); },
-          .advise = [this] { return advise(); },
-          .count_buckets = [this] { return count_buckets(); },
-          .limit_files = std::bind_front(&Asker::limit_files, this),
-          .config = node_.config()};
-}
-
 template <class T>
 Result<T> Asker::wait_for(const std::shared_ptr<Slot<T>>& slot, Duration patience) {
   std::unique_lock lock(waiting_->mutex);
@@ -219,24 +200,11 @@ Result<NodeStatus> Asker::status() {
   return wait_for(ask<NodeStatus>([&](const auto& reply) { return node_.ask_status(reply); }));
 }
 
-Result<activity::NodeReports> Asker::reports() {
-  return wait_for(
-      ask<activity::NodeReports>([&](const auto& reply) { return node_.ask_activity(reply); }));
-}
-
 Result<std::vector<Inspection>> Asker::inspect(PartitionId partition, Bytes key) {
   return wait_for(ask<std::vector<Inspection>>([&](const auto& reply) {
     return node_.post_to(
         partition, [reply, key = std::move(key)](Shard& shard) { shard.inspect(key, reply); });
   }));
-}
-
-Result<topology::Answer> Asker::order(const topology::Order& what) {
-  return carry_out<topology::Answer>([&](const auto& reply) { return node_.order(what, reply); });
-}
-
-Result<Autopilot::Advice> Asker::advise() {
-  return carry_out<Autopilot::Advice>([&](const auto& reply) { return node_.advise(reply); });
 }
 
 Result<std::vector<sizes::BucketCount>> Asker::count_buckets() {
@@ -255,10 +223,6 @@ Result<void> Asker::limit_files(const std::string& bucket, std::uint64_t bytes) 
       limit_files_on_shard(shard, reader, bucket, bytes, reply);
     });
   });
-}
-
-Result<KeyReport> Asker::order_keys(const KeyOrder& what) {
-  return carry_out<KeyReport>([&](const auto& reply) { return node_.order_keys(what, reply); });
 }
 
 Result<std::vector<Result<std::uint64_t>>> Asker::on_all_shards(const ShardOrder& task) {
@@ -312,6 +276,35 @@ Result<std::vector<Unread>> Asker::unread(ShardIndex shard, std::vector<wire::No
     });
   });
   return wait_for(slot, deadline - Deadline::clock::now());
+}
+
+Source Asker::source() {
+  const auto order = [this](const topology::Order& what) {
+    return carry_out<topology::Answer>([&](const auto& reply) { return node_.order(what, reply); });
+  };
+  const auto order_keys = [this](const KeyOrder& what) {
+    return carry_out<KeyReport>([&](const auto& reply) { return node_.order_keys(what, reply); });
+  };
+  const auto reports = [this] {
+    return wait_for(
+        ask<activity::NodeReports>([&](const auto& reply) { return node_.ask_activity(reply); }));
+  };
+  const auto advise = [this] {
+    return carry_out<Autopilot::Advice>([&](const auto& reply) { return node_.advise(reply); });
+  };
+  return {.status = std::bind_front(&Asker::status, this),
+          .inspect = std::bind_front(&Asker::inspect, this),
+          .on_all_shards = std::bind_front(&Asker::on_all_shards, this),
+          .order = order,
+          .order_keys = order_keys,
+          .stop = [this] { node_.stop(); },
+          .activity = reports,
+          .read = std::bind_front(&Asker::read, this),
+          .unread = std::bind_front(&Asker::unread, this),
+          .advise = advise,
+          .count_buckets = std::bind_front(&Asker::count_buckets, this),
+          .limit_files = std::bind_front(&Asker::limit_files, this),
+          .config = node_.config()};
 }
 
 }  // namespace coterie::admin

@@ -45,14 +45,10 @@ class Asker {
   template <class T, class Send>
   [[nodiscard]] Result<T> carry_out(const Send& send);
   [[nodiscard]] Result<NodeStatus> status();
-  [[nodiscard]] Result<activity::NodeReports> reports();
   [[nodiscard]] Result<std::vector<Inspection>> inspect(PartitionId partition, Bytes key);
   [[nodiscard]] Result<std::vector<Result<std::uint64_t>>> on_all_shards(const ShardOrder& task);
-  [[nodiscard]] Result<topology::Answer> order(const topology::Order& what);
-  [[nodiscard]] Result<Autopilot::Advice> advise();
   [[nodiscard]] Result<std::vector<sizes::BucketCount>> count_buckets();
   [[nodiscard]] Result<void> limit_files(const std::string& bucket, std::uint64_t bytes);
-  [[nodiscard]] Result<KeyReport> order_keys(const KeyOrder& what);
   [[nodiscard]] std::vector<Result<RecordPage>> read(const std::vector<PageRead>& reads,
                                                      Deadline deadline);
   [[nodiscard]] Result<std::vector<Unread>> unread(ShardIndex shard, std::vector<wire::Notes> asked,

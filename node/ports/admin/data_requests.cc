@@ -9,9 +9,10 @@
 #include "base/text/base64.h"
 #include "base/text/text.h"
 #include "base/utf8.h"
-#include "node/accounts/record_access.h"
+#include "node/accounts/visitor.h"
 #include "node/ports/admin/api/json.h"
 #include "node/ports/admin/api/reading_limits.h"
+#include "node/ports/admin/api/records_admin.h"
 #include "node/ports/admin/api/redis_keys.h"
 #include "node/ports/admin/redis_views.h"
 #include "node/ports/admin/routes.h"
@@ -161,15 +162,7 @@ struct Call {
   [[nodiscard]] InnerAnswer buckets() const {
     Json all = Json::array();
     for (const Bucket& bucket : view.epoch->buckets()) {
-      const auto opens_it = [&](const accounts::Grant& grant) {
-        return !objection_to_use(*request.visitor, *request.account, accounts::Role::read, bucket,
-                                 grant.prefix);
-      };
-      const bool is_inner = bucket.is_system() || bucket.is_staging() || bucket.holds_files() ||
-                            bucket.name == cursor_bucket_name;
-      if (!is_inner && std::ranges::any_of(request.account->grants, opens_it)) {
-        all.push_back(bucket_entry(bucket, view));
-      }
+      if (may_browse(request, bucket)) all.push_back(bucket_entry(bucket, view));
     }
     return {.status = 200, .context = {}, .body = Json{{"buckets", std::move(all)}}.dump()};
   }

@@ -125,9 +125,9 @@ Result<std::string> signed_document(const NodeStatus& status, const HttpRequest&
   const std::string bucket = field(wanted.order, "bucket");
   const std::string name = field(wanted.order, "name");
   if (!is_s3_bucket_name(bucket) && !(bucket.empty() && name.empty())) {
-    return fail(ErrorCode::invalid_argument,
-                "the name of a bucket has 3 to 63 small letters, digits, dots or hyphens, and a "
-                "letter or digit at both ends");
+    return wrong_order(
+        "the name of a bucket has 3 to 63 small letters, digits, dots or hyphens, and a "
+        "letter or digit at both ends");
   }
   if (name.size() > limits::s3_name_bytes) {
     return fail(ErrorCode::too_large, "the name of a file, with its folders, may have " +
@@ -185,11 +185,10 @@ Result<std::string> sign_for_console(const NodeStatus& status, const HttpRequest
   std::string method = field(*order, "method");
   constexpr std::string_view methods[] = {"GET", "HEAD", "PUT", "POST", "DELETE"};
   if (std::ranges::count(methods, method) == 0) {
-    return fail(ErrorCode::invalid_argument,
-                R"("method" should be GET, HEAD, PUT, POST or DELETE)");
+    return wrong_order(R"("method" should be GET, HEAD, PUT, POST or DELETE)");
   }
   auto query = http::parse_query(field(*order, "query"));
-  if (!query) return fail(ErrorCode::invalid_argument, R"("query" should be percent-encoded)");
+  if (!query) return wrong_order(R"("query" should be percent-encoded)");
   return on_files::signed_document(
       status, request, {*order, std::move(method), *std::move(query), limits::s3_console_url_time},
       now);
@@ -200,13 +199,11 @@ Result<std::string> link_to_file(const NodeStatus& status, const HttpRequest& re
   const auto order = read_order(request);
   if (!order) return std::unexpected(order.error());
   const std::string name = field(*order, "name");
-  if (name.empty())
-    return fail(ErrorCode::invalid_argument, R"(a link needs the "name" of a file)");
+  if (name.empty()) return wrong_order(R"(a link needs the "name" of a file)");
   const std::chrono::seconds most = limits::s3_presigned_most;
   const std::uint64_t seconds = number_in(*order, "seconds").value_or(0);
   if (seconds == 0 || std::cmp_greater(seconds, most.count())) {
-    return fail(ErrorCode::invalid_argument,
-                R"("seconds" should be from 1 to )" + std::to_string(most.count()));
+    return wrong_order(R"("seconds" should be from 1 to )" + std::to_string(most.count()));
   }
   const std::string last_part = percent_encoded(name.substr(name.rfind('/') + 1));
   http::Pairs query = {

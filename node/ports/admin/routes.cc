@@ -1,11 +1,11 @@
 #include "node/ports/admin/routes.h"
 
 #include <algorithm>
-#include <chrono>
 #include <optional>
 #include <string_view>
 #include <utility>
 
+#include "base/env/posix/system.h"
 #include "base/text/text.h"
 #include "base/utf8.h"
 #include "node/config/cluster_settings.h"
@@ -32,7 +32,7 @@ namespace coterie::admin {
 namespace {
 
 WallTime wall_now() {
-  return std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now());
+  return SystemClock().wall_now();
 }
 
 int status_for(ErrorCode code) {
@@ -93,6 +93,17 @@ HttpAnswer answer_of(Result<std::string> document) {
   return {.body = *std::move(document)};
 }
 
+HttpAnswer answer_of(HttpAnswer answer) {
+  return answer;
+}
+
+/// Refuses a request until the node has an epoch. `Serve` returns an answer or a JSON document.
+template <auto Serve>
+HttpAnswer with_ring(const NodeStatus& status, const HttpRequest& request, const Source& source) {
+  if (status.view == nullptr) return refusal(forming(status));
+  return answer_of(Serve(status, request, source));
+}
+
 HttpAnswer health(const NodeStatus& status, const HttpRequest&, const Source&) {
   if (const auto error = not_ready(status)) return refusal(*error);
   return {.body = health_document(status)};
@@ -128,7 +139,6 @@ HttpAnswer members(const NodeStatus& status, const HttpRequest&, const Source&) 
 }
 
 HttpAnswer ring(const NodeStatus& status, const HttpRequest& request, const Source&) {
-  if (status.view == nullptr) return refusal(forming(status));
   const auto asked = request.parameters.find("partition");
   if (asked == request.parameters.end()) return {.body = ring_document(status, std::nullopt)};
   const std::uint32_t partitions = status.view->epoch->partitions();
@@ -142,14 +152,12 @@ HttpAnswer ring(const NodeStatus& status, const HttpRequest& request, const Sour
 }
 
 HttpAnswer bucket_sizes(const NodeStatus& status, const HttpRequest&, const Source& source) {
-  if (status.view == nullptr) return refusal(forming(status));
   const auto reports = report_buckets(status, source);
   if (!reports) return refusal(reports.error());
   return {.body = buckets_document(*reports)};
 }
 
 HttpAnswer all_indexes(const NodeStatus& status, const HttpRequest&, const Source& source) {
-  if (status.view == nullptr) return refusal(forming(status));
   const auto reports = source.activity();
   if (!reports) return refusal(reports.error());
   const Epoch& epoch = *status.view->epoch;
@@ -161,19 +169,12 @@ HttpAnswer all_indexes(const NodeStatus& status, const HttpRequest&, const Sourc
   return {.body = indexes_document(epoch, *reports)};
 }
 
-HttpAnswer order_indexes(const NodeStatus& status, const HttpRequest& request,
-                         const Source& source) {
-  if (status.view == nullptr) return refusal(forming(status));
-  return answer_of(act_on_indexes(status, request, source));
-}
-
 HttpAnswer config(const NodeStatus& status, const HttpRequest&, const Source&) {
   if (status.view == nullptr) return {.body = config_document(status.config)};
   return {.body = config_document(with_cluster(status.config, *status.view->epoch))};
 }
 
 HttpAnswer explain(const NodeStatus& status, const HttpRequest& request, const Source& source) {
-  if (status.view == nullptr) return refusal(forming(status));
   return answer_of(explain_key(status, request, source, wall_now()));
 }
 
@@ -198,7 +199,6 @@ HttpAnswer handoff(const NodeStatus& status, const HttpRequest&, const Source&) 
 }
 
 HttpAnswer records(const NodeStatus& status, const HttpRequest& request, const Source& source) {
-  if (status.view == nullptr) return refusal(forming(status));
   HttpAnswer out = answer_of(records_document(*status.view->epoch, request, source));
   // A browser sends no Origin when another site's page loads this path as a script or an image.
   // These headers make the browser keep the records from that page, and out of its cache.
@@ -214,12 +214,6 @@ HttpAnswer order_handoff(const NodeStatus&, const HttpRequest& request, const So
 
 HttpAnswer repair(const NodeStatus& status, const HttpRequest& request, const Source&) {
   return {.body = repair_document(status, wall_now(), request.may_read)};
-}
-
-HttpAnswer order_repair(const NodeStatus& status, const HttpRequest& request,
-                        const Source& source) {
-  if (status.view == nullptr) return refusal(forming(status));
-  return answer_of(act_on_repair(status, request, source));
 }
 
 HttpAnswer scrub(const NodeStatus& status, const HttpRequest&, const Source&) {
@@ -247,24 +241,15 @@ HttpAnswer transfers(const NodeStatus& status, const HttpRequest&, const Source&
 }
 
 HttpAnswer changes(const NodeStatus& status, const HttpRequest&, const Source& source) {
-  if (status.view == nullptr) return refusal(forming(status));
   return answer_of(look_at_changes(status, source));
 }
 
-HttpAnswer order_changes(const NodeStatus& status, const HttpRequest& request,
-                         const Source& source) {
-  if (status.view == nullptr) return refusal(forming(status));
-  return answer_of(act_on_changes(status, request, source));
-}
-
 HttpAnswer advice(const NodeStatus& status, const HttpRequest& request, const Source& source) {
-  if (status.view == nullptr) return refusal(forming(status));
   return answer_of(look_at_autopilot(status, request, source, wall_now()));
 }
 
 HttpAnswer order_autopilot(const NodeStatus& status, const HttpRequest& request,
                            const Source& source) {
-  if (status.view == nullptr) return refusal(forming(status));
   return answer_of(set_autopilot(status, request, source, wall_now()));
 }
 
@@ -278,22 +263,15 @@ HttpAnswer no_get(const NodeStatus&, const HttpRequest& request, const Source&) 
   return accepts_only(request.path, "POST");
 }
 
-HttpAnswer order_drain(const NodeStatus& status, const HttpRequest& request, const Source& source) {
-  if (status.view == nullptr) return refusal(forming(status));
-  return answer_of(drain(status, request, source));
-}
-
 HttpAnswer files(const NodeStatus& status, const HttpRequest& request, const Source&) {
   return answer_of(files_document(status.config, request));
 }
 
 HttpAnswer order_signature(const NodeStatus& status, const HttpRequest& request, const Source&) {
-  if (status.view == nullptr) return refusal(forming(status));
   return answer_of(sign_for_console(status, request, wall_now()));
 }
 
 HttpAnswer order_link(const NodeStatus& status, const HttpRequest& request, const Source&) {
-  if (status.view == nullptr) return refusal(forming(status));
   return answer_of(link_to_file(status, request, wall_now()));
 }
 
@@ -314,33 +292,36 @@ constexpr Route all_routes[] = {
     {"/v1/activity", "load, latencies, hot keys and slow requests of all nodes; ?keys=false",
      all_activity},
     {"/v1/members", "the nodes", members},
-    {"/v1/ring", "the owners of each partition; ?partition=NUMBER for one partition", ring},
+    {"/v1/ring", "the owners of each partition; ?partition=NUMBER for one partition",
+     with_ring<ring>},
     {"/v1/buckets", "the keys, bytes and size limit of each bucket in the whole cluster",
-     bucket_sizes},
+     with_ring<bucket_sizes>},
     {"/v1/indexes", "the state and size of each index in the whole cluster; POST: create, drop",
-     all_indexes, order_indexes},
+     with_ring<all_indexes>, with_ring<act_on_indexes>},
     {"/v1/explain",
-     "the owners and copies of a record; ?key=TEXT or key_base64=, bucket=, sort_key=", explain},
-    {"/v1/records", "the last records of a key; ?bucket=NAME, key=TEXT, from=SORT_KEY", records},
+     "the owners and copies of a record; ?key=TEXT or key_base64=, bucket=, sort_key=",
+     with_ring<explain>},
+    {"/v1/records", "the last records of a key; ?bucket=NAME, key=TEXT, from=SORT_KEY",
+     with_ring<records>},
     {"/v1/files", "the URL of the S3 port, and the prefixes of the user's grants", files},
-    {"/v1/files/sign", "POST: signs a request to the S3 port", no_get, order_signature},
-    {"/v1/files/link", "POST: makes an expiring link to a file", no_get, order_link},
+    {"/v1/files/sign", "POST: signs a request to the S3 port", no_get, with_ring<order_signature>},
+    {"/v1/files/link", "POST: makes an expiring link to a file", no_get, with_ring<order_link>},
     {"/v1/handoff", "hints for owners that missed writes; POST: pause, resume, cancel", handoff,
      order_handoff},
     {"/v1/repair", "comparison and repair of copies; POST: repair, verify, cancel, pause, resume",
-     repair, order_repair},
+     repair, with_ring<act_on_repair>},
     {"/v1/scrub", "the check of all records on disk; POST: scrub, cancel", scrub, order_scrub},
     {"/v1/compact", "the size of the tables on disk; POST: compact, cancel", compact,
      order_compact},
     {"/v1/changes",
      "staged changes, their plan, and changes under way; POST: stage, unstage, clear, commit, "
      "abort, pause, resume, create_bucket, set_bucket, force_lineage",
-     changes, order_changes},
+     with_ring<changes>, with_ring<act_on_changes>},
     {"/v1/autopilot", "its actions, its next step, and what holds it back; POST: sets its policy",
-     advice, order_autopilot},
+     with_ring<advice>, with_ring<order_autopilot>},
     {"/v1/keys", "the ids of the keys that encrypt gossip; POST: add, use, retire", gossip_keys,
      gossip_keys},
-    {"/v1/drain", "POST: stops this node cleanly", no_get, order_drain},
+    {"/v1/drain", "POST: stops this node cleanly", no_get, with_ring<drain>},
     {"/v1/transfers", "changes of owners under way, and the partitions that this node receives",
      transfers},
     {"/v1/config", "this node's settings", config},

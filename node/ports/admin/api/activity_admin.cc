@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include "base/env/posix/system.h"
 #include "base/text/base64.h"
 #include "base/utf8.h"
 #include "node/ports/admin/api/change_documents.h"
@@ -250,7 +251,7 @@ Traffic traffic_of(const NodeStatus& status) {
 }
 
 std::string activity_report(const NodeStatus& status) {
-  const auto now = std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now());
+  const WallTime now = SystemClock().wall_now();
   const Json sums = sums_of(status.shards, Document::status);
   const activity::Report requests = requests_of(status);
   Json out = {{"run", to_hex(status.run.value)},

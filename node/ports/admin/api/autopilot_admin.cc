@@ -138,7 +138,7 @@ Json too_hot_json(const NodeStatus& status, const HttpRequest& request, const So
 Result<void> read_switch(const Order& order, const std::string& name, std::optional<bool>& out) {
   const std::string text = field(order, name);
   if (text != "true" && text != "false") {
-    return fail(ErrorCode::invalid_argument, "\"" + name + "\" should be true or false");
+    return wrong_order("\"" + name + "\" should be true or false");
   }
   out = text == "true";
   return {};
@@ -156,7 +156,7 @@ Result<void> read_count(const Order& order, const std::string& name, std::option
 Result<topology::SetAutopilot> policy_order(const Order& order) {
   const std::string fields =
       "join, replace_after_seconds, balance, dry_run, move_per_day_percent and patience_seconds";
-  if (order.empty()) return fail(ErrorCode::invalid_argument, "state at least one of " + fields);
+  if (order.empty()) return wrong_order("state at least one of " + fields);
   topology::SetAutopilot out;
   const auto read = [&](const std::string& name) -> Result<void> {
     if (name == "join") return read_switch(order, name, out.joins);
@@ -165,8 +165,8 @@ Result<topology::SetAutopilot> policy_order(const Order& order) {
     if (name == "dry_run") return read_switch(order, name, out.is_dry_run);
     if (name == "move_per_day_percent") return read_count(order, name, out.percent_per_day);
     if (name == "patience_seconds") return read_count(order, name, out.patience);
-    return fail(ErrorCode::invalid_argument,
-                "\"" + name + "\" is no setting of the autopilot; the settings are " + fields);
+    return wrong_order("\"" + name + "\" is no setting of the autopilot; the settings are " +
+                       fields);
   };
   for (const auto& [name, value] : order) {
     if (auto fine = read(name); !fine) return std::unexpected(std::move(fine.error()));

@@ -15,13 +15,13 @@ Result<KeyOrder> read_key_order(const HttpRequest& request) {
   const std::string action = field(*fields, "action");
   if (action == "add") return KeyOrder{.action = KeyOrder::Action::add};
   if (action != "use" && action != "retire") {
-    return fail(ErrorCode::invalid_argument, "\"action\" should be add, use or retire");
+    return wrong_order("\"action\" should be add, use or retire");
   }
   KeyOrder order{.action = action == "use" ? KeyOrder::Action::use : KeyOrder::Action::retire};
   const std::string id = field(*fields, "id");
   std::from_chars(id.data(), id.data() + id.size(), order.key, 16);
   if (gossip::key_name(order.key) == id) return order;
-  return fail(ErrorCode::invalid_argument, "\"id\" should be the 8 hexadecimal digits of a key");
+  return wrong_order("\"id\" should be the 8 hexadecimal digits of a key");
 }
 
 }  // namespace

@@ -48,9 +48,7 @@ ReadPage reader_for(const Source& source, Duration time) {
 Json readable_buckets(const Epoch& epoch, const HttpRequest& request) {
   Json names = Json::array();
   for (const Bucket& bucket : epoch.buckets()) {
-    const bool is_inner = bucket.is_system() || bucket.is_staging() || bucket.holds_files() ||
-                          bucket.name == cursor_bucket_name;
-    if (!is_inner && may_read_some_key(request, bucket)) names.push_back(bucket.name);
+    if (may_browse(request, bucket)) names.push_back(bucket.name);
   }
   return {{"buckets", std::move(names)}};
 }
@@ -140,6 +138,12 @@ Result<Json> asked_records(const Epoch& epoch, const HttpRequest& request, const
 }
 
 }  // namespace
+
+bool may_browse(const HttpRequest& request, const Bucket& bucket) {
+  const bool is_inner = bucket.is_system() || bucket.is_staging() || bucket.holds_files() ||
+                        bucket.name == cursor_bucket_name;
+  return !is_inner && may_read_some_key(request, bucket);
+}
 
 Result<std::string> records_document(const Epoch& epoch, const HttpRequest& request,
                                      const Source& source) {

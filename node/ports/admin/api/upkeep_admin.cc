@@ -179,19 +179,19 @@ Result<RepairScope> scope_of(const Order& order, const Epoch& epoch) {
   const auto count =
       order.contains("member") + order.contains("partition") + order.contains("bucket");
   if (count > 1) {
-    return fail(ErrorCode::invalid_argument, "name only one of member, partition and bucket");
+    return wrong_order("name only one of member, partition and bucket");
   }
   if (order.contains("member")) {
     const auto node = node_in(order, "member");
     if (!node) return std::unexpected(node.error());
     if (epoch.member(*node) != nullptr) return *node;
-    return fail(ErrorCode::invalid_argument, "the cluster has no such member");
+    return wrong_order("the cluster has no such member");
   }
   if (order.contains("partition")) {
     const auto number = whole_number<std::uint32_t>(field(order, "partition"));
     if (number && *number < epoch.partitions()) return PartitionId{*number};
-    return fail(ErrorCode::invalid_argument,
-                "partition should be a number from 0 to " + std::to_string(epoch.partitions() - 1));
+    return wrong_order("partition should be a number from 0 to " +
+                       std::to_string(epoch.partitions() - 1));
   }
   if (order.contains("bucket")) {
     const std::string name = field(order, "bucket");
@@ -209,8 +209,7 @@ Result<ShardOrder> accepting(const NodeStatus& status, const Order& order) {
   const auto* member = std::get_if<NodeId>(&*scope);
   const auto* partition = std::get_if<PartitionId>(&*scope);
   if (member == nullptr && partition == nullptr) {
-    return fail(ErrorCode::invalid_argument,
-                "name the member or the partition whose lost data you accept");
+    return wrong_order("name the member or the partition whose lost data you accept");
   }
   const bool is_other = member != nullptr && *member != status.node;
   const auto only = partition == nullptr ? std::nullopt : std::optional(*partition);
@@ -394,8 +393,7 @@ Result<std::string> act_on_repair(const NodeStatus& status, const HttpRequest& r
       return 0;
     };
   } else {
-    return fail(ErrorCode::invalid_argument,
-                "\"action\" should be repair, verify, accept_loss, cancel, pause or resume");
+    return wrong_order("\"action\" should be repair, verify, accept_loss, cancel, pause or resume");
   }
   return done_document(action, "partitions", sum_over_shards(source, std::move(task)));
 }
@@ -450,7 +448,7 @@ Result<std::string> act_on_scrub(const HttpRequest& request, const Source& sourc
   } else if (action == "cancel") {
     task = [](Shard& shard) -> Result<std::uint64_t> { return shard.scrub().cancel() ? 1 : 0; };
   } else {
-    return fail(ErrorCode::invalid_argument, "\"action\" should be scrub or cancel");
+    return wrong_order("\"action\" should be scrub or cancel");
   }
   return done_document(action, "shards", sum_over_shards(source, std::move(task)));
 }
@@ -498,7 +496,7 @@ Result<std::string> act_on_compact(const HttpRequest& request, const Source& sou
       return shard.store().cancel_compaction() ? 1 : 0;
     };
   } else {
-    return fail(ErrorCode::invalid_argument, "\"action\" should be compact or cancel");
+    return wrong_order("\"action\" should be compact or cancel");
   }
   return done_document(action, "shards", sum_over_shards(source, std::move(task)));
 }

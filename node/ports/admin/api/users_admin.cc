@@ -47,7 +47,7 @@ bool is_set(const Order& order, const std::string& flag) {
 Result<accounts::Grant> grant_in(const Order& order) {
   const auto* role = std::ranges::find(accounts::role_names, field(order, "role"));
   if (role == std::end(accounts::role_names)) {
-    return fail(ErrorCode::invalid_argument, "name a role: read, write, admin or monitor");
+    return wrong_order("name a role: read, write, admin or monitor");
   }
   accounts::Grant grant{.role = static_cast<Role>(role - std::begin(accounts::role_names)),
                         .bucket = field(order, "bucket"),
@@ -57,8 +57,7 @@ Result<accounts::Grant> grant_in(const Order& order) {
   const int scopes =
       order.contains("bucket") + is_set(order, "channels") + is_set(order, "all_buckets");
   if (scopes > 1 || (scopes == 0 && (grant.role == Role::read || grant.role == Role::write))) {
-    return fail(
-        ErrorCode::invalid_argument,
+    return wrong_order(
         "say what the role is for, with one of --bucket NAME, --all-buckets and --channels");
   }
   return grant;
@@ -82,7 +81,7 @@ Result<void> revoke(const Order& order, User& user) {
 Result<void> set_password(const Order& order, User& user) {
   auto& hashes = user.password_hashes;
   if (is_set(order, "no_password") == order.contains("password")) {
-    return fail(ErrorCode::invalid_argument, R"(give either "password" or "no_password")");
+    return wrong_order(R"(give either "password" or "no_password")");
   }
   user.is_enabled = true;
   if (!order.contains("password")) {
@@ -120,12 +119,10 @@ const User* owner_of_key(const UserTable& table, const std::string& id) {
 Result<void> add_given_key(const Order& order, User& user) {
   accounts::AccessKey key{.id = field(order, "id"), .secret = field(order, "secret")};
   if (!is_access_key(key.id)) {
-    return fail(ErrorCode::invalid_argument,
-                std::string("the id of a key should be ") + access_key_rule);
+    return wrong_order(std::string("the id of a key should be ") + access_key_rule);
   }
   if (!is_secret_line(key.secret)) {
-    return fail(ErrorCode::invalid_argument,
-                std::string("the secret of a key should be ") + secret_rule);
+    return wrong_order(std::string("the secret of a key should be ") + secret_rule);
   }
   user.access_keys.push_back(std::move(key));
   return {};
@@ -187,7 +184,7 @@ std::string_view objection_to_key(const Order& order, const UserTable& table, co
 
 Result<ImportReport> merge_part(const Order& order, UserTable& table) {
   auto part = part_in(order);
-  if (!part) return fail(ErrorCode::invalid_argument, part.error().message);
+  if (!part) return wrong_order(part.error().message);
   ImportReport report;
   for (auto& [name, restored] : part->users) {
     const auto keys = std::exchange(restored.access_keys, {});
@@ -234,9 +231,9 @@ Result<accounts::Edit> user_edit(const Order& order) {
   const std::string asked = field(order, "action");
   const auto* action = std::ranges::find(actions, asked, &Action::name);
   if (action == std::end(actions)) {
-    return fail(ErrorCode::invalid_argument,
-                "\"action\" should be create, grant, revoke, password, delete, create_key, "
-                "delete_key, export or import");
+    return wrong_order(
+        "\"action\" should be create, grant, revoke, password, delete, create_key, "
+        "delete_key, export or import");
   }
   // Reject unknown fields. Ignoring a misspelled "prefix", for example, would grant access to the
   // whole bucket.
@@ -244,7 +241,7 @@ Result<accounts::Edit> user_edit(const Order& order) {
     return entry.first != "action" && !action->fields.contains(' ' + entry.first + ' ');
   });
   if (stray != order.end()) {
-    return fail(ErrorCode::invalid_argument, asked + " takes no \"" + stray->first + '"');
+    return wrong_order(asked + " takes no \"" + stray->first + '"');
   }
   for (const char* flag :
        {"no_password", "keep_old", "all_buckets", "channels", "force", "add_keys", "dry_run"}) {

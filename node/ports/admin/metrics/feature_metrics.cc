@@ -107,8 +107,7 @@ void write_feeds(Page& page, std::span<const FeedReport> feeds) {
   for (const FeedReport& feed : feeds) {
     for (const ReaderReport& reader : feed.readers) {
       if (!reader.lag) continue;
-      page.line("feed_reader_lag_seconds", labels(feed, reader),
-                std::chrono::duration<double>(*reader.lag).count());
+      page.line("feed_reader_lag_seconds", labels(feed, reader), in_seconds(*reader.lag));
     }
   }
   page.head("feed_reader_state", "gauge",

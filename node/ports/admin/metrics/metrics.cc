@@ -24,7 +24,7 @@ void write_node(Page& page, const NodeStatus& status) {
                 label("zone", status.config.node.zone),
             1);
   page.gauge("uptime_seconds", "Time since the process started, in seconds.",
-             std::chrono::duration<double>(status.uptime).count());
+             in_seconds(status.uptime));
   page.gauge("resident_memory_bytes", "Memory that the process uses (resident set size), in bytes.",
              status.resident_bytes);
   page.gauge("disk_free_bytes", "Free space on the disk that holds the data directory, in bytes.",
@@ -91,8 +91,8 @@ void write_cluster(Page& page, const NodeStatus& status, const Verdict& verdict)
 void write_sites(Page& page, const NodeStatus& status, std::span<const SiteHealth> sites) {
   if (sites.empty()) return;
   const auto each_site = [&](std::string_view metric, std::string_view help, auto figure) {
-    page.head(metric, "gauge", help);
-    for (const SiteHealth& each : sites) page.line(metric, label("site", each.name), figure(each));
+    page.each(
+        metric, help, sites, [](const auto& site) { return label("site", site.name); }, figure);
   };
   each_site("site_at_risk_complete",
             "1 if all writes at risk of the site are known. If it is 0, their age may be too low.",
@@ -119,7 +119,7 @@ void write_sites(Page& page, const NodeStatus& status, std::span<const SiteHealt
             "confirmed, or 0. Only with several sites.",
             status.shards, shard_label, [](const ShardStatus& shard) {
               const auto age = shard.wall - shard.unconfirmed_since.value_or(shard.wall);
-              return std::max(0.0, std::chrono::duration<double>(age).count());
+              return std::max(0.0, in_seconds(age));
             });
 }
 
@@ -146,13 +146,11 @@ void write_durations(Page& page, const NodeStatus& status) {
   for (const auto& shard : status.shards) {
     write_histogram(page, "loop_turn_seconds", shard_label(shard), shard.turns);
   }
-  page.head("loop_turn_longest_seconds", "gauge",
+  page.each("loop_turn_longest_seconds",
             "Longest time since the start that a shard was busy before it looked for new requests, "
-            "in seconds.");
-  for (const auto& shard : status.shards) {
-    page.line("loop_turn_longest_seconds", shard_label(shard),
-              std::chrono::duration<double>(shard.turns.greatest()).count());
-  }
+            "in seconds.",
+            status.shards, shard_label,
+            [](const ShardStatus& s) { return in_seconds(s.turns.greatest()); });
 }
 
 void write_tombstones(Page& page, const NodeStatus& status) {
@@ -326,30 +324,26 @@ void write_gossip(Page& page, const NodeStatus& status) {
 }
 
 void write_clock(Page& page, const NodeStatus& status) {
-  const auto seconds = [](Duration d) { return std::chrono::duration<double>(d).count(); };
   const auto& clock = status.clock;
   page.gauge("clock_ahead_seconds",
              "Seconds by which this node's clock is ahead of the median of the cluster's clocks. "
              "Negative if it is behind.",
-             seconds(clock.ahead));
+             in_seconds(clock.ahead));
   page.gauge("clock_clamped_seconds",
              "Seconds by which this node's timestamps are behind its own clock, because the clock "
              "is wrong. 0 if the clock is right.",
-             seconds(clock.clamped_by));
+             in_seconds(clock.clamped_by));
   page.gauge("clock_disputed_seconds",
              "Seconds between the two middle clocks of the cluster if no majority of clocks "
              "agrees, otherwise 0.",
-             seconds(clock.disputed_by.value_or(Duration{0})));
-  page.head("clock_peer_ahead_seconds", "gauge",
-            "Seconds by which the clock of another node is ahead of this node's clock.");
-  for (const auto& peer : clock.peers) {
-    page.line("clock_peer_ahead_seconds", label("peer", to_hex(peer.node)), seconds(peer.ahead));
-  }
-  page.head("clock_peer_error_seconds", "gauge",
-            "Greatest possible error of coterie_clock_peer_ahead_seconds, in seconds.");
-  for (const auto& peer : clock.peers) {
-    page.line("clock_peer_error_seconds", label("peer", to_hex(peer.node)), seconds(peer.error));
-  }
+             in_seconds(clock.disputed_by.value_or(Duration{0})));
+  const auto peer_label = [](const auto& peer) { return label("peer", to_hex(peer.node)); };
+  page.each("clock_peer_ahead_seconds",
+            "Seconds by which the clock of another node is ahead of this node's clock.",
+            clock.peers, peer_label, [](const auto& peer) { return in_seconds(peer.ahead); });
+  page.each("clock_peer_error_seconds",
+            "Greatest possible error of coterie_clock_peer_ahead_seconds, in seconds.", clock.peers,
+            peer_label, [](const auto& peer) { return in_seconds(peer.error); });
 }
 
 /// Writes the metrics that have their place before the counter `next`, but are not in its table.

@@ -35,13 +35,12 @@ void write_histogram(Page& page, const std::string& name, const std::string& whi
   static constexpr std::array<Duration, 17> bounds = {50us,   100us, 250us, 500us, 1ms,  2ms,
                                                       2500us, 5ms,   10ms,  25ms,  50ms, 100ms,
                                                       250ms,  500ms, 1s,    5s,    60s};
-  const auto seconds = [](Duration d) { return std::chrono::duration<double>(d).count(); };
   for (const auto bound : bounds) {
-    page.line(name + "_bucket", which + "," + label("le", fmt::format("{}", seconds(bound))),
+    page.line(name + "_bucket", which + "," + label("le", fmt::format("{}", in_seconds(bound))),
               histogram.count_within(bound));
   }
   page.line(name + "_bucket", which + "," + label("le", "+Inf"), histogram.count());
-  page.line(name + "_sum", which, seconds(histogram.sum()));
+  page.line(name + "_sum", which, in_seconds(histogram.sum()));
   page.line(name + "_count", which, histogram.count());
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -8,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "base/histogram.h"
+#include "base/instant.h"
 #include "node/shard/shard_status.h"
 
 namespace coterie::admin {
@@ -55,6 +57,10 @@ class Page {
 /// Returns `name="value"`, with the value escaped for the Prometheus text format.
 [[nodiscard]] std::string label(std::string_view name, std::string_view value);
 [[nodiscard]] std::string shard_label(const ShardStatus& shard);
+
+[[nodiscard]] inline double in_seconds(Duration time) {
+  return std::chrono::duration<double>(time).count();
+}
 
 /// Writes the lines of a histogram. `which` holds its labels.
 void write_histogram(Page& page, const std::string& name, const std::string& which,
