@@ -13,6 +13,7 @@
 #include "node/coordinator/common/parts.h"
 #include "node/index/status.h"
 #include "node/service/activity/report.h"
+#include "node/service/service.h"
 #include "node/service/standing.h"
 #include "node/service/tenants/held_back.h"
 #include "node/shard/copies/local_replicas.h"
@@ -38,17 +39,13 @@ struct ShardStatus {
   std::size_t connections = 0;
   std::size_t operations = 0;
   std::size_t waiting_for_log = 0;
-  std::uint64_t gets = 0;
-  std::uint64_t puts = 0;
-  std::uint64_t scans = 0;
-  std::uint64_t failed = 0;
   std::uint64_t refused = 0;  // requests that admission control refused
   std::uint64_t forwarded = 0;
-  std::uint64_t passed_between_shards = 0;
   std::uint64_t hints_left = 0;
   std::uint64_t evicted = 0;
   std::uint64_t leftover_bytes = 0;  // of flushed keys
-  std::uint64_t expired = 0;         // requests that were dropped because their deadline had passed
+  // All requests that were dropped because their deadline had passed, with `served.expired`.
+  std::uint64_t expired = 0;
   // The number of requests that are waiting for their records to be read from disk.
   std::size_t parked = 0;
   // The number of requests refused because too many others were waiting for the disk.
@@ -65,6 +62,7 @@ struct ShardStatus {
   std::vector<Unreached> unreached;           ///< see PeerLinks::unreached()
   std::vector<BucketId> full_buckets;         ///< the buckets that refuse data at their size limit
   std::vector<tenants::HeldBack> held_back;   ///< sorted by bucket
+  service::Service::Counters served;
   LocalCopies::Counters local;
   HeldCopies::Counters held;
   CopyPurges::Counters purged;
@@ -80,8 +78,6 @@ struct ShardStatus {
   activity::Report requests;
   std::vector<coordinator::OwnerTimes::Owner> owner_times;
   Traffic traffic;
-  Histogram get_latency;
-  Histogram put_latency;
   Histogram turns;  // how long each iteration of the shard's event loop took
 };
 

@@ -73,9 +73,9 @@ inline NodeStatus status_of(std::uint64_t self = 1) {
     shard.store.records = 1000;
     shard.store.map_bytes = 1 << 20;
     shard.copies = 32;
-    shard.gets = 10;
-    shard.get_latency.add(std::chrono::milliseconds(2));
-    shard.put_latency.add(std::chrono::milliseconds(3));
+    shard.served.gets = 10;
+    shard.served.get_latency.add(std::chrono::milliseconds(2));
+    shard.served.put_latency.add(std::chrono::milliseconds(3));
   }
   return status;
 }

@@ -47,7 +47,7 @@ void fill_shard(ShardStatus& s, Numbers& numbers) {
               s.waiting_for_log, s.refused, s.forwarded, s.hints_left, s.evicted, s.leftover_bytes,
               s.parked, s.parked_refused, s.snapshots, s.frames_undecodable,
               s.compression_saved_bytes, s.clients_cut_off, s.clock_readings_clamped);
-  numbers.set(s.failed, s.passed_between_shards, s.expired, s.requests.slow_total);
+  numbers.set(s.served.failed, s.served.passed_between_shards, s.expired, s.requests.slow_total);
   auto& store = s.store;
   numbers.set(store.records, store.overlay_bytes, store.overlay_records, store.log_bytes,
               store.map_bytes, store.checkpoints, store.syncs, store.fetches, store.file_bytes,

@@ -123,9 +123,9 @@ WaitingTombstones waiting_tombstones(const NodeStatus& status) {
   return out;
 }
 
-Histogram histogram_of(const NodeStatus& status, Histogram ShardStatus::*which) {
+Histogram histogram_of(const NodeStatus& status, Histogram Served::*which) {
   Histogram out;
-  for (const auto& shard : status.shards) out.add(shard.*which);
+  for (const auto& shard : status.shards) out.add(shard.served.*which);
   return out;
 }
 

@@ -127,9 +127,9 @@ void write_requests(Page& page, const NodeStatus& status) {
   page.head("requests_total", "counter", "Client requests that this node coordinated.");
   for (const auto& shard : status.shards) {
     const std::string which = shard_label(shard) + ",";
-    page.line("requests_total", which + label("operation", "get"), shard.gets);
-    page.line("requests_total", which + label("operation", "put"), shard.puts);
-    page.line("requests_total", which + label("operation", "scan"), shard.scans);
+    page.line("requests_total", which + label("operation", "get"), shard.served.gets);
+    page.line("requests_total", which + label("operation", "put"), shard.served.puts);
+    page.line("requests_total", which + label("operation", "scan"), shard.served.scans);
   }
 }
 
@@ -138,9 +138,9 @@ void write_durations(Page& page, const NodeStatus& status) {
             "Time from the arrival of a client request at this node to its answer, in seconds.");
   const std::string latency = "request_duration_seconds";
   write_histogram(page, latency, label("operation", "get"),
-                  histogram_of(status, &ShardStatus::get_latency));
+                  histogram_of(status, &Served::get_latency));
   write_histogram(page, latency, label("operation", "put"),
-                  histogram_of(status, &ShardStatus::put_latency));
+                  histogram_of(status, &Served::put_latency));
   page.head("loop_turn_seconds", "histogram",
             "Time that a shard was busy before it looked for new requests again, in seconds.");
   for (const auto& shard : status.shards) {

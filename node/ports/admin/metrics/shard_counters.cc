@@ -19,7 +19,7 @@ constexpr ShardCounter counter_rows[] = {
     // Requests
     row("requests_failed_total",
         "Client requests that this node answered with an error, including refused ones.",
-        [](const S& s) { return s.failed; }, {Document::status, "failed"}),
+        [](const S& s) { return s.served.failed; }, {Document::status, "failed"}),
     row("requests_refused_total",
         "Client requests that this node refused because it was overloaded.",
         [](const S& s) { return s.refused; }, {Document::status, "refused"}),
@@ -36,7 +36,7 @@ constexpr ShardCounter counter_rows[] = {
         [](const S& s) { return s.forwarded; }),
     row("requests_between_shards_total",
         "Client requests that one shard of this node handed to another.",
-        [](const S& s) { return s.passed_between_shards; }),
+        [](const S& s) { return s.served.passed_between_shards; }),
     row("requests_expired_total",
         "Requests of clients and nodes that were dropped because their deadline passed while they "
         "waited.",

@@ -125,7 +125,7 @@ TEST_CASE_FIXTURE(Reader, "any owner serves a read, and leaves it to the first i
     read({name(0)});
     CHECK(sent().at(0).header.kind == wire::Kind::glance);
   }
-  CHECK(shard.status().failed == 0);
+  CHECK(shard.status().served.failed == 0);
 }
 
 TEST_CASE_FIXTURE(Reader, "the reads of a turn share one message for each owner") {

@@ -51,7 +51,7 @@ TEST_CASE("what is not at hand is served once it has been fetched") {
   CHECK(world.take(ShardWorld::client).size() == 2);
   CHECK(world.take(ShardWorld::peer).size() == 2);
   CHECK(world.shard.status().parked == 0);
-  CHECK(world.shard.status().gets == 1);
+  CHECK(world.shard.status().served.gets == 1);
   CHECK(world.shard.status().operations == 0);
 }
 

@@ -60,5 +60,5 @@ TEST_CASE("a request whose deadline passes in the queue is answered, and not exe
   world.clock.time += 1s;
   world.timers.advance(900ms);
   CHECK(ShardWorld::error(world.take(world.client).back()) == ErrorCode::expired);
-  CHECK(world.shard.status().puts == 0);
+  CHECK(world.shard.status().served.puts == 0);
 }
