@@ -13,17 +13,11 @@
 #include "node/common/connection_load.h"
 #include "node/coordinator/common/memory_gauge.h"
 #include "node/service/evictions.h"
+#include "node/service/request.h"
 #include "ring/autopilot_state.h"
 #include "storage/store.h"
 
 namespace coterie::service {
-
-/// A request's arrival time. The event loop knows only that the request arrived between `earliest`
-/// and `latest`.
-struct Arrival {
-  Instant earliest;
-  Instant latest;
-};
 
 /// Decides whether a client's request goes, waits or is refused. An error is a refusal. The service
 /// asks at four points, and the first reason that applies wins:

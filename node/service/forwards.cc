@@ -6,6 +6,7 @@
 #include "base/limits.h"
 #include "base/spare_buffers.h"
 #include "node/coordinator/common/slab.h"
+#include "node/service/request.h"
 
 namespace coterie {
 namespace {
@@ -66,25 +67,20 @@ Error no_owner_reached(bool is_repeated_put) {
           .retry_after_ms = 100};
 }
 
-bool may_change(const service::AnyRequest& message) {
-  const auto* apply = std::get_if<wire::Apply>(&message);
-  return std::holds_alternative<wire::Put>(message) || (apply != nullptr && !apply->id.is_zero());
-}
-
 }  // namespace
 
 Forwards::~Forwards() {
-  for (auto& [id, pending] : pending_) timers_.cancel(pending.timer);
+  for (auto& [id, pending] : pending_) parts_.timers.cancel(pending.timer);
 }
 
 void Forwards::pass_on(coordinator::ClientHandle client, service::AnyRequest message,
                        std::span<const PeerLinks::Target> owners, Instant deadline) {
   const std::uint64_t id = forward_id(next_++);
-  const Instant now = clock_.now();
+  const Instant now = parts_.clock.now();
   const Duration left = deadline - now;
   const auto left_ms = std::chrono::duration_cast<std::chrono::milliseconds>(left).count();
   if (left_ms <= 0) {
-    failed_(client, Error{.code = ErrorCode::expired, .message = "the deadline has passed"});
+    parts_.failed(client, Error{.code = ErrorCode::expired, .message = "the deadline has passed"});
     return;
   }
   forget_old();
@@ -93,16 +89,16 @@ void Forwards::pass_on(coordinator::ClientHandle client, service::AnyRequest mes
   const auto asked = puts_.find(request);
   if (asked != puts_.end()) {
     if (asked->second.is_lost) {
-      failed_(client, Error{.code = ErrorCode::unknown_outcome,
-                            .message = "the connection to the owner was lost"});
+      parts_.failed(client, Error{.code = ErrorCode::unknown_outcome,
+                                  .message = "the connection to the owner was lost"});
       return;
     }
     owners = {&asked->second.owner, 1};
   } else if (puts_.size() >= limits::request_ids_a_shard) {
-    failed_(client,
-            Error{.code = ErrorCode::overloaded,
-                  .message = "this node already forwards too many writes; nothing was executed",
-                  .retry_after_ms = 100});
+    parts_.failed(
+        client, Error{.code = ErrorCode::overloaded,
+                      .message = "this node already forwards too many writes; nothing was executed",
+                      .retry_after_ms = 100});
     return;
   }
   const wire::Envelope envelope{.request_id = id,
@@ -115,19 +111,20 @@ void Forwards::pass_on(coordinator::ClientHandle client, service::AnyRequest mes
       message);
   for (std::size_t i = 0; i < owners.size(); ++i) {
     const auto owner = owners[i];
-    if (!links_.send(owner, spare_copy(frame))) continue;
+    if (!parts_.links.send(owner, spare_copy(frame))) continue;
     const TimerId timer =
-        timers_.start(left, [this, id] { fail(id, "the owner did not answer in time"); });
-    Pending pending{.client = client,
-                    .owner = owner,
-                    .connection = links_.connection_to(owner),
-                    .is_put = put != nullptr,
-                    .may_change = may_change(message),
-                    .timer = timer,
-                    .sent = now,
-                    .deadline = deadline,
-                    .frame = std::move(frame),
-                    .request = request};
+        parts_.timers.start(left, [this, id] { fail(id, "the owner did not answer in time"); });
+    Pending pending{
+        .client = client,
+        .owner = owner,
+        .connection = parts_.links.connection_to(owner),
+        .is_put = put != nullptr,
+        .may_change = std::visit([](auto& typed) { return service::is_write(typed); }, message),
+        .timer = timer,
+        .sent = now,
+        .deadline = deadline,
+        .frame = std::move(frame),
+        .request = request};
     if (put != nullptr) {
       pending.others.assign(owners.rbegin(), owners.rend() - static_cast<std::ptrdiff_t>(i) - 1);
     }
@@ -142,7 +139,7 @@ void Forwards::pass_on(coordinator::ClientHandle client, service::AnyRequest mes
     }
     return;
   }
-  failed_(client, no_owner_reached(asked != puts_.end()));
+  parts_.failed(client, no_owner_reached(asked != puts_.end()));
 }
 
 bool Forwards::has_passed_on(RequestId put) {
@@ -159,9 +156,9 @@ bool Forwards::on_frame(const wire::FrameHeader& header, BytesView body) {
   }
   const auto client = found->second.client;
   last_owner_ = found->second.owner.node;
-  timers_.cancel(found->second.timer);
+  parts_.timers.cancel(found->second.timer);
   pending_.erase(found);
-  answer_(client, header, body);
+  parts_.answer(client, header, body);
   return true;
 }
 
@@ -171,7 +168,7 @@ bool Forwards::ask_another(std::uint64_t id, Pending& pending, ErrorCode refusal
   // The owner's refusal applies only to the latest attempt of the put. An earlier attempt may have
   // been executed, so forwarding the put to another owner could apply it twice.
   if (asked != puts_.end() && asked->second.tries > 1) return false;
-  const Duration left = pending.deadline - clock_.now();
+  const Duration left = pending.deadline - parts_.clock.now();
   const auto left_ms = std::chrono::duration_cast<std::chrono::milliseconds>(left).count();
   while (may_another_take_it(refusal) && left_ms > 0 && !pending.others.empty()) {
     const auto owner = pending.others.back();
@@ -180,9 +177,9 @@ bool Forwards::ask_another(std::uint64_t id, Pending& pending, ErrorCode refusal
     header.request_id = id;
     header.deadline_ms = static_cast<std::uint32_t>(left_ms);
     wire::encode_header(header, pending.frame.data());
-    if (!links_.send(owner, spare_copy(pending.frame))) continue;
+    if (!parts_.links.send(owner, spare_copy(pending.frame))) continue;
     pending.owner = owner;
-    pending.connection = links_.connection_to(owner);
+    pending.connection = parts_.links.connection_to(owner);
     if (asked != puts_.end()) asked->second.owner = owner;
     return true;
   }
@@ -211,13 +208,14 @@ bool Forwards::move_away(std::uint64_t id) {
   auto request = request_in(pending.frame);
   if (!request) return false;
   if (pending.may_change && !pending.is_put) {
-    const auto waited = std::chrono::ceil<std::chrono::milliseconds>(clock_.now() - pending.sent);
+    const auto waited =
+        std::chrono::ceil<std::chrono::milliseconds>(parts_.clock.now() - pending.sent);
     std::uint32_t& age_ms = std::get<wire::Apply>(*request).age_ms;
     age_ms = static_cast<std::uint32_t>(
         std::clamp<std::int64_t>(age_ms + waited.count(), 1, UINT32_MAX));
   }
-  if (!stuck_(pending.client, *request, pending.deadline)) return false;
-  timers_.cancel(pending.timer);
+  if (!parts_.stuck(pending.client, *request, pending.deadline)) return false;
+  parts_.timers.cancel(pending.timer);
   pending_.erase(found);
   return true;
 }
@@ -228,15 +226,15 @@ bool Forwards::move_unsent_put(std::uint64_t id) {
   const auto found = pending_.find(id);
   if (found == pending_.end()) return false;
   Pending& pending = found->second;
-  return pending.is_put && links_.has_never_opened(pending.owner, pending.connection) &&
+  return pending.is_put && parts_.links.has_never_opened(pending.owner, pending.connection) &&
          ask_another(id, pending, ErrorCode::unavailable);
 }
 
 void Forwards::watch_links() {
   if (pending_.empty()) return;
-  for (const auto& [id, pending] : pending_) links_.expect_answer(pending.owner);
-  watch_.set(clock_.now() + watch_pause);
-  settle_();
+  for (const auto& [id, pending] : pending_) parts_.links.expect_answer(pending.owner);
+  watch_.set(parts_.clock.now() + watch_pause);
+  parts_.settle();
 }
 
 void Forwards::on_peer_silent(const PeerLinks::Target& peer) {
@@ -254,7 +252,7 @@ void Forwards::on_peer_lost(const PeerLinks::Target& peer) {
 }
 
 void Forwards::forget_old() {
-  const Instant now = clock_.now();
+  const Instant now = parts_.clock.now();
   while (!puts_by_end_.empty() && puts_by_end_.front().first <= now) {
     const auto found = puts_.find(puts_by_end_.front().second);
     // A retry by the client extends the time for which a put is remembered (`until`), and adds a
@@ -269,11 +267,11 @@ void Forwards::fail(std::uint64_t id, const char* why) {
   if (found == pending_.end()) return;
   const Pending pending = std::move(found->second);
   last_owner_ = pending.owner.node;
-  timers_.cancel(pending.timer);
+  parts_.timers.cancel(pending.timer);
   pending_.erase(found);
-  failed_(pending.client,
-          Error{.code = pending.may_change ? ErrorCode::unknown_outcome : ErrorCode::unavailable,
-                .message = why});
+  parts_.failed(pending.client, Error{.code = pending.may_change ? ErrorCode::unknown_outcome
+                                                                 : ErrorCode::unavailable,
+                                      .message = why});
 }
 
 }  // namespace coterie

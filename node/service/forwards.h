@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <span>
 #include <unordered_map>
@@ -22,25 +23,23 @@ namespace coterie {
 /// forwarded a second time by that owner. Used by one thread.
 class Forwards {
  public:
-  /// Receives the owner's answer, which may be a frame of any kind.
-  using OnAnswer =
-      std::function<void(coordinator::ClientHandle, const wire::FrameHeader&, BytesView body)>;
-  using OnFailed = std::function<void(coordinator::ClientHandle, const Error&)>;
   /// Offers a request whose owner is silent or was lost. The callee returns true if it has sent the
   /// request to another owner, executed it or ended it. The first owner's answer is then ignored.
   using OnStuck =
       std::function<bool(coordinator::ClientHandle, const service::AnyRequest&, Instant deadline)>;
+  struct Parts {
+    const Clock& clock;
+    Timers& timers;
+    PeerLinks& links;
+    /// Receives the owner's answer, which may be a frame of any kind.
+    std::function<void(coordinator::ClientHandle, const wire::FrameHeader&, BytesView body)> answer;
+    std::function<void(coordinator::ClientHandle, const Error&)> failed;
+    OnStuck stuck;
+    std::function<void()> settle;
+  };
 
-  Forwards(const Clock& clock, Timers& timers, PeerLinks& links, OnAnswer answer, OnFailed failed,
-           OnStuck stuck, std::function<void()> settle)
-      : clock_(clock),
-        timers_(timers),
-        links_(links),
-        answer_(std::move(answer)),
-        failed_(std::move(failed)),
-        stuck_(std::move(stuck)),
-        settle_(std::move(settle)),
-        watch_(clock, timers, [this] { watch_links(); }) {}
+  explicit Forwards(Parts parts)
+      : parts_(std::move(parts)), watch_(parts_.clock, parts_.timers, [this] { watch_links(); }) {}
   ~Forwards();
 
   /// Forwards the request to the first reachable node in `owners`. If there is none, the request
@@ -100,13 +99,7 @@ class Forwards {
   void fail(std::uint64_t id, const char* why);
   void forget_old();
 
-  const Clock& clock_;
-  Timers& timers_;
-  PeerLinks& links_;
-  OnAnswer answer_;
-  OnFailed failed_;
-  OnStuck stuck_;
-  std::function<void()> settle_;
+  Parts parts_;
   Alarm watch_;
   std::uint64_t next_ = 1;
   std::uint64_t passed_on_ = 0;

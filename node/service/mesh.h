@@ -8,9 +8,8 @@
 #include "base/ids.h"
 #include "node/common/ring_view.h"
 #include "node/coordinator/common/outbox.h"
-#include "node/service/admission.h"
 #include "node/service/client_protocol.h"
-#include "node/service/follower_read.h"
+#include "node/service/request.h"
 
 namespace coterie {
 

@@ -39,7 +39,7 @@ struct Answer {
   Bytes bytes;
   /// The answer for a client inside the node. Null for a client on a socket.
   std::unique_ptr<Result<AnyReply>> typed = {};
-  bool has_records = false;  ///< see has_records() in metering.h
+  bool has_records = false;  ///< true for a page of a scan that has found records
 };
 
 }  // namespace coterie::service

@@ -7,6 +7,7 @@
 
 #include "node/common/copy_health.h"
 #include "node/service/local_client_limits.h"
+#include "node/service/request.h"
 
 namespace coterie::service {
 namespace {
@@ -84,9 +85,7 @@ bool QuorumWatch::lacks_quorum(const AnyRequest& request) const {
     wire::Quorum asked;
     if constexpr (requires { typed.r; }) asked = typed.r;
     if constexpr (is_put) asked = typed.w;
-    wire::Key key;
-    if constexpr (is_scan) key = {.bucket = typed.bucket, .partition_key = typed.partition_key};
-    if constexpr (!is_scan) key = typed.key;
+    const wire::Key key = key_of(typed);
     const Bucket* bucket = epoch.bucket(key.bucket);
     if (bucket == nullptr || asked != wire::Quorum()) return false;
     PartitionId partition = epoch.partition(epoch.token(*bucket, key.partition_key));

@@ -13,7 +13,7 @@
 #include "base/wire/stretched.h"
 #include "node/registers/large_change_limits.h"
 #include "node/service/local_client_limits.h"
-#include "node/service/session_checks.h"
+#include "node/service/request.h"
 
 namespace coterie::service {
 namespace {
@@ -41,17 +41,6 @@ Duration extra_time_of(const LocalClient::Call& call) {
 bool may_pass_soon(ErrorCode code) {
   if (code == ErrorCode::read_only || code == ErrorCode::hints_full) return false;
   return retryable(code) || code == ErrorCode::expired;
-}
-
-BucketId bucket_asked_by(const AnyRequest& request) {
-  const auto bucket = [](const auto& typed) {
-    if constexpr (requires { typed.key.bucket; }) {
-      return typed.key.bucket;
-    } else {
-      return typed.bucket;
-    }
-  };
-  return std::visit(bucket, request);
 }
 
 bool runs_only_once(const AnyRequest& request) {
@@ -351,7 +340,9 @@ void RetryingClient::send(ConnectionId /*connection*/, std::uint64_t request_id,
 }
 
 BucketId RetryingClient::bucket_of(const Pending& pending) {
-  return pending.plain ? bucket_asked_by(pending.plain->request()) : pending.call.bucket;
+  if (!pending.plain) return pending.call.bucket;
+  return std::visit([](const auto& typed) { return key_of(typed).bucket; },
+                    pending.plain->request());
 }
 
 void RetryingClient::deliver() {

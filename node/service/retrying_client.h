@@ -47,7 +47,7 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   void put_after_read(const wire::Put& write, Then<wire::PutReply> then) override;
   void scan(const wire::Scan& scan, Then<wire::ScanReply> then) override;
   [[nodiscard]] bool is_in_reach(BucketId bucket, BytesView partition_key) const override {
-    return parts_.service.is_in_reach(bucket, partition_key);
+    return parts_.service.router().is_in_reach(bucket, partition_key);
   }
   [[nodiscard]] Standing standing(Audience audience) const override {
     return parts_.service.quorums().standing(audience);

@@ -5,16 +5,13 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "base/session/floors.h"
 #include "base/spare_buffers.h"
-#include "base/wire/error_texts.h"
-#include "base/wire/feature_bits.h"
 #include "node/coordinator/common/memory_gauge.h"
 #include "node/coordinator/reads/scan_range.h"
-#include "node/registers/transactions/rpcs.h"
 #include "node/service/backup_range.h"
 #include "node/service/put_checks.h"
 #include "node/service/range_checks.h"
-#include "node/service/session_checks.h"
 #include "ring/bucket_kinds.h"
 #include "storage/records/key.h"
 
@@ -59,10 +56,28 @@ bool is_reading(activity::Operation operation) {
   return operation != activity::Operation::put && operation != activity::Operation::change;
 }
 
+/// A session never reads from fallbacks, because horizons do not cover the writes in their hints.
+wire::Sloppy sloppy_of(const auto& read) {
+  return read.session.empty() ? read.sloppy : wire::Sloppy::no;
+}
+
+/// Backups and restores are the operator's work, so no tenant's rate limit applies to them.
 template <class Request>
-bool is_write(const Request& request) {
-  if constexpr (std::is_same_v<Request, wire::Apply>) return !request.id.is_zero();
-  return std::is_same_v<Request, wire::Put>;
+bool is_for_backups(const Request& request, const Bucket& bucket) {
+  if constexpr (std::is_same_v<Request, wire::Scan>) {
+    if (!request.backup.empty()) return true;
+  }
+  return bucket.is_staging();
+}
+
+/// Returns the number of tokens that a request takes from a rate limit when it arrives. A listing
+/// of a bucket scans every partition, so all these scans together take one token.
+template <class Request>
+double metered_requests(const Request& request, const Epoch& epoch) {
+  if constexpr (std::is_same_v<Request, wire::Scan>) {
+    if (request.partition_key.empty()) return 1.0 / epoch.partitions();
+  }
+  return 1;
 }
 
 }  // namespace
@@ -71,18 +86,16 @@ Service::Service(const Parts& parts, const Options& options)
     : parts_(parts),
       options_(options),
       admission_({parts.clock, options.memory, parts.check_room}, options.admission),
-      forwards_(
-          parts.clock, parts.timers, parts.links,
-          [this](ClientHandle client, const wire::FrameHeader& header, BytesView body) {
-            relay(client, header, body);
-          },
-          [this](ClientHandle client, const Error& error) { fail(client, error); },
-          [this](ClientHandle client, const AnyRequest& request, Instant deadline) {
-            return start_anew(client, request, deadline);
-          },
-          parts.settle),
+      forwards_({.clock = parts.clock,
+                 .timers = parts.timers,
+                 .links = parts.links,
+                 .answer = [this](const auto&... args) { relay(args...); },
+                 .failed = [this](const auto&... args) { fail(args...); },
+                 .stuck = [this](const auto&... args) { return start_anew(args...); },
+                 .settle = parts.settle}),
       meter_(parts.log, options.slow),
       quorums_(options.node, parts.clock, parts.links),
+      router_({parts.links, parts.placements, forwards_, quorums_, parts.coordinator}),
       shares_(parts.own_clock, parts.timers, parts.turns, options.admission.bytes_a_shard),
       rates_(parts.clock, parts.timers, parts.shard_calls, {options.node, options.shard}) {}
 
@@ -132,7 +145,8 @@ void Service::refuse(const Call& call, const Error& error) {
 void Service::execute(const Incoming& in, const wire::Get& get) {
   const ClampedClock::Hold hold(parts_.clock);
   if (auto goes = admission_.on_arrival(policy()); !goes) return refuse(in, goes.error());
-  const auto place = find(get.key, sloppy_of(get), {.asked = get.r, .is_for_feed = get.for_feed});
+  const auto place =
+      router_.find(get.key, sloppy_of(get), {.asked = get.r, .is_for_feed = get.for_feed});
   if (!place) return refuse(in, place.error());
   if (!is_ours(in, *place, get)) return;
   auto key = stored_key(place->token, get.key);
@@ -155,7 +169,7 @@ void Service::execute(const Incoming& in, const wire::Get& get) {
 void Service::execute(const Incoming& in, const wire::Put& put) {
   const ClampedClock::Hold hold(parts_.clock);
   if (auto goes = admission_.on_arrival(policy()); !goes) return refuse(in, goes.error());
-  auto place = find(put.key, put.sloppy, {put.w, &transition::Quorums::w_sites});
+  auto place = router_.find(put.key, put.sloppy, {put.w, &transition::Quorums::w_sites});
   if (!place) return refuse(in, place.error());
   place->asked.is_put = true;
   if (auto fits = check_put(put, *place->bucket, options_.value_bytes); !fits) {
@@ -193,11 +207,11 @@ void Service::execute(const Incoming& in, const wire::Scan& scan) {
   // A scan without a partition key reads a whole partition, and works in a bucket of any kind. A
   // scan with a partition key is refused in a linearizable bucket.
   const Bucket* bucket = scan.partition_key.empty() ? view_->epoch->bucket(scan.bucket) : nullptr;
-  auto place = find({.bucket = scan.bucket, .partition_key = scan.partition_key, .sort_key = {}},
-                    sloppy_of(scan),
-                    {.asked = scan.backup.empty() ? scan.r : wire::Quorum{wire::Quorum::all},
-                     .is_for_feed = scan.for_feed},
-                    bucket != nullptr ? bucket->kind : BucketKind::eventual);
+  auto place =
+      router_.find(key_of(scan), sloppy_of(scan),
+                   {.asked = scan.backup.empty() ? scan.r : wire::Quorum{wire::Quorum::all},
+                    .is_for_feed = scan.for_feed},
+                   bucket != nullptr ? bucket->kind : BucketKind::eventual);
   if (!place) return refuse(in, place.error());
   const std::uint32_t partitions = view_->epoch->partitions();
   if (scan.partition_key.empty()) place->asked.partition = scan.partition;
@@ -241,7 +255,8 @@ void Service::execute(const Incoming& in, const wire::Scan& scan) {
 void Service::execute(const Incoming& in, const wire::Apply& apply,
                       const registers::Function* function) {
   const ClampedClock::Hold hold(parts_.clock);
-  const auto place = find(apply.key, wire::Sloppy::bucket_default, {}, BucketKind::linearizable);
+  const auto place =
+      router_.find(apply.key, wire::Sloppy::bucket_default, {}, BucketKind::linearizable);
   if (!place) return refuse(in, place.error());
   if (!is_ours(in, *place, apply)) return;
   auto key = stored_key(place->token, apply.key);
@@ -322,23 +337,20 @@ bool Service::start_anew(ClientHandle handle, const AnyRequest& request, Instant
   const Instant now = parts_.clock.now();
   const auto left = std::chrono::floor<std::chrono::milliseconds>(deadline - now);
   if (client == nullptr || left.count() <= 0 ||
-      !parts_.placements.has_ready_owner(client->timing.subject.partition)) {
+      !router_.may_leave_owner(request, client->timing.subject.partition)) {
     return false;
   }
   // A call that this node has tried to coordinate may always leave.
   if (client->moves >= moves_most && client->timing.route == activity::Route::other_node)
     return false;
-  if (std::holds_alternative<wire::Put>(request)) return give_back_put(handle, *client);
-  const auto* apply = std::get_if<wire::Apply>(&request);
-  const bool is_change = apply != nullptr && !apply->id.is_zero();
-  // The client would not know of the second try, and would say goodbye while the first one may
-  // still run. Only a pin makes that harmless.
-  if (is_change && describe(*apply).callers_say_goodbye &&
-      parts_.placements.has_owner_without(wire::pins_feature, client->timing.subject.partition)) {
-    return false;
+  if (std::holds_alternative<wire::Put>(request)) {
+    // Only the client can repeat a put safely, so the put ends here.
+    if (!client->is_repeatable) return false;
+    fail(handle, {.code = ErrorCode::unknown_outcome, .message = "the owner does not answer"});
+    return true;
   }
   ++client->moves;
-  client->may_have_run = is_change;
+  client->may_have_run = std::visit([](const auto& typed) { return is_write(typed); }, request);
   const Incoming in{.call = {.protocol = client->protocol,
                              .connection = client->from.connection,
                              .request_id = client->request_id,
@@ -350,49 +362,6 @@ bool Service::start_anew(ClientHandle handle, const AnyRequest& request, Instant
                     .may_have_run = client->may_have_run};
   std::visit([&](const auto& typed) { execute(in, typed); }, request);
   return true;
-}
-
-/// Ends a put whose owner is silent, if its client can repeat it safely. Returns true if it did.
-bool Service::give_back_put(ClientHandle handle, const Client& client) {
-  if (!client.is_repeatable || parts_.placements.has_owner_without(
-                                   wire::write_windows_feature, client.timing.subject.partition)) {
-    return false;
-  }
-  fail(handle, {.code = ErrorCode::unknown_outcome, .message = "the owner does not answer"});
-  return true;
-}
-
-Result<wire::Apply> Service::without_rivalry(wire::Apply apply, const NodeId* sender) const {
-  const Epoch& epoch = *view_->epoch;
-  const bool may_disturb = sender == nullptr ? apply.forwarded : parts_.links.is_slow(*sender);
-  const Bucket* bucket = may_disturb ? epoch.bucket(apply.key.bucket) : nullptr;
-  if (bucket == nullptr) return apply;
-  if (sender == nullptr) {
-    // The client has lost patience with the first owner. Over long links, that says little about
-    // that owner, and a second coordinator would take its locks.
-    const PartitionId partition = epoch.partition(epoch.token(*bucket, apply.key.partition_key));
-    const auto first = parts_.links.shard_of(parts_.placements.first_choice(partition), partition);
-    apply.forwarded = !first || !parts_.links.is_long(*first);
-    return apply;
-  }
-  if (describe(apply).form != registers::Function::Form::lock) return apply;
-  // Such a lock belongs to a transaction that has moved. It would block its key until it is
-  // settled.
-  const auto lock = registers::read_lock(apply.arguments);
-  if (lock && parts_.placements.first_choice(epoch.partition(epoch.token(*bucket, lock->home))) !=
-                  *sender) {
-    return std::unexpected(Error{.code = ErrorCode::unavailable,
-                                 .message = "a quicker owner coordinates this transaction now",
-                                 .retry_after_ms = 100});
-  }
-  return apply;
-}
-
-bool Service::is_in_reach(BucketId bucket, BytesView partition_key) const {
-  const Epoch& epoch = *view_->epoch;
-  const Bucket* known = epoch.bucket(bucket);
-  return known == nullptr ||
-         parts_.placements.has_majority(epoch.partition(epoch.token(*known, partition_key)));
 }
 
 /// Passes an owner's answer to a forwarded request on to the client.
@@ -412,105 +381,34 @@ void Service::relay(ClientHandle handle, const wire::FrameHeader& header, BytesV
   send(handle, *client, std::move(answer), {});
 }
 
-Result<Service::Place> Service::find(const wire::Key& key, wire::Sloppy sloppy, Counted counted,
-                                     BucketKind kind) const {
-  const auto& epoch = *view_->epoch;
-  const auto* bucket = epoch.bucket(key.bucket);
-  if (bucket == nullptr) {
-    return coterie::fail(
-        ErrorCode::unknown_bucket,
-        "the bucket does not exist; `cluster-admin bucket list` lists the buckets");
-  }
-  if (sloppy == wire::Sloppy::yes && !bucket->sloppy) {
-    return coterie::fail(ErrorCode::invalid_argument,
-                         "the bucket is strict, so only owners may serve its requests");
-  }
-  if (bucket->kind != kind) {
-    if (bucket->is_linearizable()) {
-      return coterie::fail(ErrorCode::invalid_argument,
-                           "the bucket is linearizable: change and read it with `apply`");
-    }
-    return std::unexpected(
-        wire::error_with(ErrorReason::needs_linearizable,
-                         "; conditions, counters and locks need a linearizable one"));
-  }
-  if (counted.of_bucket == Counted().of_bucket && counted.asked == wire::Quorum()) {
-    if (auto fine = quorums_.check_read(*bucket); !fine) return std::unexpected(fine.error());
-  }
-  const Token token = epoch.token(*bucket, key.partition_key);
-  const std::uint8_t asked = counted.asked.count;
-  const bool counts_sites = asked == wire::Quorum::local || asked == wire::Quorum::each;
-  const bool is_local =
-      asked == wire::Quorum::bucket_default
-          ? transition::quorums_of(*bucket).*counted.of_bucket == SiteQuorum::local
-          : asked == wire::Quorum::local && !bucket->is_linearizable();
-  return Place{.bucket = bucket,
-               .token = token,
-               .asked = {.partition = epoch.partition(token),
-                         .is_sloppy = bucket->sloppy && sloppy != wire::Sloppy::no && !counts_sites,
-                         .is_local = is_local && !counted.is_for_feed}};
-}
-
 template <class Request>
 bool Service::is_ours(const Incoming& in, const Place& place, const Request& request) {
-  if (auto own = check_session(request, *view_->epoch); !own) {
-    refuse(in, own.error());
+  if constexpr (requires { request.session; }) {
+    if (!request.session.empty()) {
+      if (auto own = session::check_cluster(request.session, view_->epoch->cluster()); !own) {
+        refuse(in, own.error());
+        return false;
+      }
+    }
+  }
+  if (!router_.is_for_this_node(place, request, in.call.followers)) {
+    forward(in, place, request);
     return false;
   }
-  const PartitionId partition = place.asked.partition;
-  RequestId put;
-  if constexpr (std::is_same_v<Request, wire::Put>) put = request.id;
-  // If this node has forwarded this put before, it must not execute the retry itself, even if it
-  // has become an owner since. Only the node that got the first attempt can detect the duplicate.
-  const bool is_elsewhere =
-      place.asked.is_put && !request.forwarded && forwards_.has_passed_on(put);
-  const bool is_owner = std::is_same_v<Request, wire::Apply> && in.call.followers == Followers::none
-                            ? parts_.placements.coordinates(partition, request.forwarded)
-                            : parts_.placements.owns(partition, request.forwarded);
-  const bool is_served_here = is_owner || in.call.followers == Followers::any_node ||
-                              (place.asked.is_sloppy && parts_.placements.stands_in(partition));
-  if (!is_elsewhere && is_served_here) {
-    const ShardIndex shard{static_cast<std::uint16_t>(partition.value % options_.shards)};
-    if (shard == options_.shard) return true;
-    pass_to(shard, in, place, request);
-  } else if (place.asked.is_put && parts_.coordinator.remembers(put, now())) {
-    refuse(in, {.code = ErrorCode::unknown_outcome,
-                .message = "this node began the write, but does not own the key any more; read the "
-                           "key to see the result"});
-  } else if (request.forwarded) {
-    refuse(in,
-           {.code = ErrorCode::not_owner,
-            .message = "this node does not own the key; fetch the ring again and ask an owner"});
-  } else {
-    forward(in, place, request);
-  }
+  const ShardIndex shard{static_cast<std::uint16_t>(place.asked.partition.value % options_.shards)};
+  if (shard == options_.shard) return true;
+  pass_to(shard, in, place, request);
   return false;
 }
 
-/// Forwards a request to another node. A local request stays in this node's site.
+/// Forwards a request to another node.
 template <class Request>
 void Service::forward(const Incoming& in, Place place, Request request) {
-  const PartitionId partition = place.asked.partition;
-  if (has_floors(request) &&
-      parts_.placements.has_owner_without(wire::sessions_feature, partition)) {
-    return refuse(in, {.code = ErrorCode::unsupported_version,
-                       .message = "an owner of the key runs an older release, which knows neither "
-                                  "sessions nor gets with a context; upgrade all nodes"});
+  if constexpr (std::is_same_v<Request, wire::Put>) {
+    if (auto fine = router_.check_not_begun(request.id, now()); !fine)
+      return refuse(in, fine.error());
   }
-  if (place.asked.is_local && !parts_.placements.has_reader_in_own_site(partition)) {
-    bool is_retry = false;
-    if constexpr (std::is_same_v<Request, wire::Put>)
-      is_retry = forwards_.has_passed_on(request.id);
-    if (!is_retry && !view_->epoch->at(partition).reading_sites().empty()) {
-      return refuse(in, {.code = ErrorCode::unavailable,
-                         .message = "a local quorum is not possible at this node, because its site "
-                                    "holds no copies now"});
-    }
-    // The ring is getting its first sites. An owner in another site would count its own site.
-    place.asked.is_local = false;
-    if constexpr (requires { request.w; }) request.w = {wire::Quorum::each};
-    if constexpr (requires { request.r; }) request.r = {wire::Quorum::each};
-  }
+  if (auto fine = router_.prepare_forward(place, request); !fine) return refuse(in, fine.error());
   const auto client = admit(in, place, request, activity::Route::other_node);
   if (!client) return;
   // A register is fastest if all its requests go to the same owner.

@@ -7,7 +7,8 @@
 #include <map>
 #include <optional>
 #include <ranges>
-#include <string_view>
+#include <type_traits>
+#include <utility>
 #include <vector>
 
 #include "base/env/timers.h"
@@ -18,26 +19,36 @@
 #include "node/coordinator/common/memory_gauge.h"
 #include "node/coordinator/common/slab.h"
 #include "node/coordinator/coordinator.h"
+#include "node/registers/call.h"
 #include "node/service/activity/request_meter.h"
 #include "node/service/admission.h"
 #include "node/service/client_protocol.h"
 #include "node/service/evictions.h"
 #include "node/service/forwards.h"
 #include "node/service/mesh.h"
-#include "node/service/metering.h"
 #include "node/service/parked_frames.h"
 #include "node/service/placements.h"
 #include "node/service/quorum_watch.h"
+#include "node/service/request.h"
+#include "node/service/router.h"
 #include "node/service/tenants/fair_shares.h"
 #include "node/service/tenants/rate_limits.h"
 #include "storage/records/record_roles.h"
 
 namespace coterie::service {
 
-/// Serves the requests of clients on one shard, for all client protocols. It finds the bucket, the
-/// partition and the owners of a key, and asks Admission whether the request may go. It waits
-/// for records that are not in memory. Then the coordinator executes the request, or it is passed
-/// on to another shard or node. Every request gets exactly one answer.
+/// An admitted read that a follower serves. The number of its call is its ClientHandle.
+struct FollowerRead {
+  registers::Call call;
+  Bytes key;  ///< the stored key of its register
+  Instant deadline;
+  bool has_others = false;
+};
+
+/// Serves the requests of clients on one shard, for all client protocols. It asks the Router where
+/// a request belongs, and Admission whether it may go. It waits for records that are not in memory.
+/// Then the coordinator executes the request, or it is passed on to another shard or node. Every
+/// request gets exactly one answer.
 ///
 /// A request is a struct of base/wire/messages.h. It becomes a frame only if it is forwarded to
 /// another node. Used by one thread.
@@ -124,6 +135,7 @@ class Service {
   void set_view(std::shared_ptr<const RingView> view) {
     meter_.set_epoch(view->epoch);
     quorums_.set_view(view);
+    router_.set_view(view);
     shares_.set_epoch(*view->epoch);
     rates_.set_view(view);
     view_ = std::move(view);
@@ -167,39 +179,31 @@ class Service {
     if (found == nullptr) return;
     auto made = protocol_of(*found).to_answer(reply);
     if (!made) return fail(client, made.error());
-    made->has_records = has_records(reply);
+    if constexpr (std::is_same_v<Reply, wire::ScanReply>) made->has_records = has_records(reply);
     Ending ending = ending_of(reply);
     ending.waits = waits;
     send(client, *found, *std::move(made), ending);
   }
   void fail(coordinator::ClientHandle client, const Error& error);
 
-  // These functions handle replies to requests that were forwarded to other nodes, and lost
-  // connections to those nodes.
-  [[nodiscard]] bool on_frame(const wire::FrameHeader& header, BytesView body) {
-    return forwards_.on_frame(header, body);
-  }
-  void on_peer_lost(const PeerLinks::Target& peer) { forwards_.on_peer_lost(peer); }
-  void on_peer_silent(const PeerLinks::Target& peer) { forwards_.on_peer_silent(peer); }
   /// Starts a request anew if another owner is likely to answer; see Forwards::OnStuck.
   [[nodiscard]] bool start_anew(coordinator::ClientHandle handle, const AnyRequest& request,
                                 Instant deadline);
-  /// Keeps a call from the network from disturbing the preferred coordinator. Returns the call to
-  /// serve. `sender` is the node that has sent it, or null for a client.
-  [[nodiscard]] Result<wire::Apply> without_rivalry(wire::Apply apply, const NodeId* sender) const;
-  /// Returns false if too few owners of the register are likely to answer.
-  [[nodiscard]] bool is_in_reach(BucketId bucket, BytesView partition_key) const;
-  [[nodiscard]] const QuorumWatch& quorums() const { return quorums_; }
   /// Counts a command towards its bucket's rate limit. Errors: those of RateLimits::admit().
   [[nodiscard]] Result<void> admit_at_rate(const Bucket& bucket) {
     return bucket.has_max_rate() ? rates_.admit(bucket, 1, 0) : Result<void>();
   }
   /// Counts a request that its client has refused without calling serve().
   void count_failure() { ++counters_.failed; }
-  void announce_stop() { quorums_.announce_stop(); }
   /// Call this about once a second (see Admission).
   void note_running() { admission_.note_running(policy()); }
 
+  [[nodiscard]] const Router& router() const { return router_; }
+  /// The shard gives this object the replies of other nodes, and tells it of lost or silent links.
+  [[nodiscard]] Forwards& forwards() { return forwards_; }
+  [[nodiscard]] const Forwards& forwards() const { return forwards_; }
+  [[nodiscard]] QuorumWatch& quorums() { return quorums_; }
+  [[nodiscard]] const QuorumWatch& quorums() const { return quorums_; }
   [[nodiscard]] tenants::FairShares& shares() { return shares_; }
   [[nodiscard]] const tenants::FairShares& shares() const { return shares_; }
   [[nodiscard]] std::vector<tenants::HeldBack> held_back() const {
@@ -211,11 +215,11 @@ class Service {
   [[nodiscard]] const Admission& admission() const { return admission_; }
   [[nodiscard]] const Counters& counters() const { return counters_; }
   [[nodiscard]] const activity::RequestMeter& meter() const { return meter_; }
-  [[nodiscard]] std::uint64_t forwarded() const { return forwards_.passed_on(); }
   [[nodiscard]] std::size_t in_progress() const { return clients_.size(); }
 
  private:
   using ClientHandle = coordinator::ClientHandle;
+  using Place = Router::Place;
 
   /// The destination of a request's answer: either a connection of this shard, or another shard of
   /// this node. In the second case, `client` identifies the request on that shard.
@@ -264,18 +268,6 @@ class Service {
     Duration rehearsed{};    ///< the time that it has spent to find its pages
     bool has_share = false;  ///< true if the request has waited for its bucket's share
   };
-  /// The bucket, token and partition of a request.
-  struct Place {
-    const Bucket* bucket = nullptr;
-    Token token;
-    Placements::Asked asked;
-  };
-  /// The R or W of a request, and the bucket's setting that applies if the request has none.
-  struct Counted {
-    wire::Quorum asked;
-    SiteQuorum transition::Quorums::*of_bucket = &transition::Quorums::r_sites;
-    bool is_for_feed = false;  // such a read counts all sites
-  };
 
   [[nodiscard]] Incoming from_here(const Call& call) const;
   void execute(const Incoming& in, const wire::Get& get);
@@ -286,11 +278,8 @@ class Service {
   /// Executes a request that had to wait for its records, or that another shard passed to this one.
   void execute(const Incoming& in, const OwnedRequest& owned);
 
-  [[nodiscard]] bool give_back_put(ClientHandle handle, const Client& client);
   void relay(ClientHandle handle, const wire::FrameHeader& header, BytesView body);
 
-  [[nodiscard]] Result<Place> find(const wire::Key& key, wire::Sloppy sloppy, Counted counted,
-                                   BucketKind kind = BucketKind::eventual) const;
   /// Returns true if this shard must execute the request, and false if the request was forwarded or
   /// refused.
   template <class Request>
@@ -329,6 +318,9 @@ class Service {
   }
   /// Ends a request, and sends its answer to where the request came from.
   void send(ClientHandle handle, const Client& client, Answer&& answer, Ending ending);
+  static bool has_records(const wire::ScanReply& page) {
+    return !page.entries.empty() || page.count > 0;
+  }
   static Ending ending_of(const wire::GetReply& get) {
     return {.siblings = std::max<std::size_t>(get.siblings.size(), 1)};
   }
@@ -349,6 +341,7 @@ class Service {
   Counters counters_;
   activity::RequestMeter meter_;
   QuorumWatch quorums_;
+  Router router_;
   tenants::FairShares shares_;
   tenants::RateLimits rates_;
 };

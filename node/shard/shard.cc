@@ -492,7 +492,7 @@ void Shard::on_answer(ConnectionId connection, const wire::FrameHeader& header, 
   const auto from = links_.on_heard(connection);
   if (from && header.kind == wire::Kind::ring_reply) return links_.on_probe_answered(connection);
   if (from && header.kind == wire::Kind::relayed && on_relayed(*from, header, body)) return;
-  if (from && (service_.on_frame(header, body) || calls_.on_frame(header, body))) return;
+  if (from && (service_.forwards().on_frame(header, body) || calls_.on_frame(header, body))) return;
   if (!from || !port_.on_frame(*from, header, body)) port_.count_undecodable();
 }
 
@@ -586,7 +586,7 @@ void Shard::look_at_links() {
       env_.mesh.doubt(target.node);
     }
     coordinator_.on_peer_silent(target.node, carried_by(target), now());
-    service_.on_peer_silent(target);
+    service_.forwards().on_peer_silent(target);
     calls_.on_peer_silent(target);
   }
   if (links_.paces().take_news()) report_slow();
@@ -601,7 +601,7 @@ void Shard::leave_slow_nodes(const std::vector<SlowNode>& before) {
     const PeerView* peer = view_->peer(slow.node);
     if (peer == nullptr || has_node(before, slow.node)) continue;
     for (std::uint16_t shard = 0; shard < peer->meta.shards; ++shard) {
-      service_.on_peer_silent({.node = slow.node, .shard = ShardIndex{shard}});
+      service_.forwards().on_peer_silent({.node = slow.node, .shard = ShardIndex{shard}});
     }
   }
 }
@@ -619,7 +619,7 @@ void Shard::report_lost_links() {
   for (auto lost = links_.take_lost(); !lost.empty(); lost = links_.take_lost()) {
     for (const auto& target : lost) {
       coordinator_.on_peer_lost(target.node, carried_by(target), now());
-      service_.on_peer_lost(target);
+      service_.forwards().on_peer_lost(target);
       calls_.on_peer_lost(target);
     }
   }
@@ -683,7 +683,7 @@ ShardStatus Shard::status() const {
   out.traffic = thread_traffic();
   out.expired = out.served.expired + service_.admission().expired() + peer_requests_.expired();
   out.refused = service_.admission().refused();
-  out.forwarded = service_.forwarded();
+  out.forwarded = service_.forwards().passed_on();
   out.hints_left = port_.hints_left();
   if (const auto* evictions = service_.evictions()) {
     out.evicted = evictions->evicted();

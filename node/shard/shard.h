@@ -126,7 +126,7 @@ class Shard final : public TransportHandler {
   /// in progress and all clients have disconnected, or after limits::drain_most.
   void drain(std::move_only_function<void()> done);
   /// Makes the health checks fail. The shard goes on serving.
-  void announce_stop() { service_.announce_stop(); }
+  void announce_stop() { service_.quorums().announce_stop(); }
 
   /// Returns the purge component, so that admin commands can start, pause or resume it.
   [[nodiscard]] transfer::Purge& purge() { return upkeep_.purge(); }

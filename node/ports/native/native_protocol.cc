@@ -12,6 +12,7 @@
 #include "base/wire/feature_bits.h"
 #include "base/wire/messages_accounts.h"
 #include "node/common/copy_health.h"
+#include "node/service/request.h"
 
 namespace coterie {
 namespace {
@@ -29,13 +30,6 @@ std::unexpected<Error> too_many_to_answer(std::size_t siblings) {
               "the key has " + std::to_string(siblings) +
                   " concurrent values, but an answer can hold at most " +
                   std::to_string(limits::siblings_a_frame));
-}
-
-BucketId bucket_asked(const wire::Scan& scan) {
-  return scan.bucket;
-}
-BucketId bucket_asked(const auto& request) {
-  return request.key.bucket;
 }
 
 /// Serves the request that a file store rule returned. Refuses nullopt.
@@ -97,7 +91,7 @@ void NativeProtocol::on_frame(ConnectionId connection, const wire::FrameHeader& 
       .is_metered = has_rate_limits_ && parts_.connections.peer(connection) == nullptr};
   const auto serve = [&]<class Request>(const Result<Request>& request) {
     if (!request) return parts_.service.refuse(call, request.error());
-    if (system_bucket_ != BucketId{} && bucket_asked(*request) == system_bucket_ &&
+    if (system_bucket_ != BucketId{} && service::key_of(*request).bucket == system_bucket_ &&
         parts_.connections.peer(connection) == nullptr) {
       return parts_.service.refuse(
           call, {.code = ErrorCode::unknown_bucket, .message = "the bucket does not exist"});
@@ -118,7 +112,8 @@ void NativeProtocol::on_frame(ConnectionId connection, const wire::FrameHeader& 
     case wire::Kind::apply: {
       const auto apply = wire::decode<wire::Apply>(body);
       if (!apply || !apply->forwarded) return serve(apply);
-      return serve(parts_.service.without_rivalry(*apply, parts_.connections.peer(connection)));
+      return serve(
+          parts_.service.router().without_rivalry(*apply, parts_.connections.peer(connection)));
     }
     case wire::Kind::log_in:
       // If this node has accounts, ClientGuard answers a login before it gets here. Without

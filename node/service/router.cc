@@ -1,0 +1,132 @@
+#include "node/service/router.h"
+
+#include <variant>
+
+#include "base/wire/error_texts.h"
+#include "base/wire/feature_bits.h"
+#include "node/registers/transactions/rpcs.h"
+
+namespace coterie::service {
+
+Result<Router::Place> Router::find(const wire::Key& key, wire::Sloppy sloppy, Counted counted,
+                                   BucketKind kind) const {
+  const auto& epoch = *view_->epoch;
+  const auto* bucket = epoch.bucket(key.bucket);
+  if (bucket == nullptr) {
+    return fail(ErrorCode::unknown_bucket,
+                "the bucket does not exist; `cluster-admin bucket list` lists the buckets");
+  }
+  if (sloppy == wire::Sloppy::yes && !bucket->sloppy) {
+    return fail(ErrorCode::invalid_argument,
+                "the bucket is strict, so only owners may serve its requests");
+  }
+  if (bucket->kind != kind) {
+    if (bucket->is_linearizable()) {
+      return fail(ErrorCode::invalid_argument,
+                  "the bucket is linearizable: change and read it with `apply`");
+    }
+    return std::unexpected(
+        wire::error_with(ErrorReason::needs_linearizable,
+                         "; conditions, counters and locks need a linearizable one"));
+  }
+  if (counted.of_bucket == Counted().of_bucket && counted.asked == wire::Quorum()) {
+    if (auto fine = parts_.quorums.check_read(*bucket); !fine) return std::unexpected(fine.error());
+  }
+  const Token token = epoch.token(*bucket, key.partition_key);
+  const std::uint8_t asked = counted.asked.count;
+  const bool counts_sites = asked == wire::Quorum::local || asked == wire::Quorum::each;
+  const bool is_local =
+      asked == wire::Quorum::bucket_default
+          ? transition::quorums_of(*bucket).*counted.of_bucket == SiteQuorum::local
+          : asked == wire::Quorum::local && !bucket->is_linearizable();
+  return Place{.bucket = bucket,
+               .token = token,
+               .asked = {.partition = epoch.partition(token),
+                         .is_sloppy = bucket->sloppy && sloppy != wire::Sloppy::no && !counts_sites,
+                         .is_local = is_local && !counted.is_for_feed}};
+}
+
+Result<void> Router::check_not_begun(RequestId put, const coordinator::Now& now) {
+  if (!parts_.coordinator.remembers(put, now)) return {};
+  return fail(ErrorCode::unknown_outcome,
+              "this node began the write, but does not own the key any more; read the key to see "
+              "the result");
+}
+
+template <class Request>
+Result<void> Router::prepare_forward(Place& place, Request& request) {
+  if (request.forwarded) {
+    return fail(ErrorCode::not_owner,
+                "this node does not own the key; fetch the ring again and ask an owner");
+  }
+  const PartitionId partition = place.asked.partition;
+  if (has_floors(request) &&
+      parts_.placements.has_owner_without(wire::sessions_feature, partition)) {
+    return fail(ErrorCode::unsupported_version,
+                "an owner of the key runs an older release, which knows neither sessions nor gets "
+                "with a context; upgrade all nodes");
+  }
+  // A local request stays in this node's site.
+  if (!place.asked.is_local || parts_.placements.has_reader_in_own_site(partition)) return {};
+  bool is_retry = false;
+  if constexpr (std::is_same_v<Request, wire::Put>)
+    is_retry = parts_.forwards.has_passed_on(request.id);
+  if (!is_retry && !view_->epoch->at(partition).reading_sites().empty()) {
+    return fail(
+        ErrorCode::unavailable,
+        "a local quorum is not possible at this node, because its site holds no copies now");
+  }
+  // The ring is getting its first sites. An owner in another site would count its own site.
+  place.asked.is_local = false;
+  if constexpr (requires { request.w; }) request.w = {wire::Quorum::each};
+  if constexpr (requires { request.r; }) request.r = {wire::Quorum::each};
+  return {};
+}
+template Result<void> Router::prepare_forward(Place&, wire::Get&);
+template Result<void> Router::prepare_forward(Place&, wire::Put&);
+template Result<void> Router::prepare_forward(Place&, wire::Scan&);
+template Result<void> Router::prepare_forward(Place&, wire::Apply&);
+
+bool Router::may_leave_owner(const AnyRequest& request, PartitionId partition) {
+  Placements& placements = parts_.placements;
+  if (!placements.has_ready_owner(partition)) return false;
+  if (std::holds_alternative<wire::Put>(request))
+    return !placements.has_owner_without(wire::write_windows_feature, partition);
+  // The client would not know of the second try of a change, and would say goodbye while the first
+  // one may still run. Only a pin makes that harmless.
+  const auto* apply = std::get_if<wire::Apply>(&request);
+  return apply == nullptr || !is_write(*apply) ||
+         !parts_.coordinator.describe(*apply).callers_say_goodbye ||
+         !placements.has_owner_without(wire::pins_feature, partition);
+}
+
+Result<wire::Apply> Router::without_rivalry(wire::Apply apply, const NodeId* sender) const {
+  const bool may_disturb = sender == nullptr ? apply.forwarded : parts_.links.is_slow(*sender);
+  const Bucket* bucket = may_disturb ? view_->epoch->bucket(apply.key.bucket) : nullptr;
+  if (bucket == nullptr) return apply;
+  if (sender == nullptr) {
+    // The client has given up on the first owner. Over long links, that says little about
+    // that owner, and a second coordinator would take its locks.
+    const PartitionId partition = partition_of(*bucket, apply.key.partition_key);
+    const auto first = parts_.links.shard_of(parts_.placements.first_choice(partition), partition);
+    apply.forwarded = !first || !parts_.links.is_long(*first);
+    return apply;
+  }
+  if (parts_.coordinator.describe(apply).form != registers::Function::Form::lock) return apply;
+  // Such a lock belongs to a transaction that has moved. It would block its key until it is
+  // settled.
+  const auto lock = registers::read_lock(apply.arguments);
+  if (lock && parts_.placements.first_choice(partition_of(*bucket, lock->home)) != *sender) {
+    return std::unexpected(Error{.code = ErrorCode::unavailable,
+                                 .message = "a quicker owner coordinates this transaction now",
+                                 .retry_after_ms = 100});
+  }
+  return apply;
+}
+
+bool Router::is_in_reach(BucketId bucket, BytesView partition_key) const {
+  const Bucket* known = view_->epoch->bucket(bucket);
+  return known == nullptr || parts_.placements.has_majority(partition_of(*known, partition_key));
+}
+
+}  // namespace coterie::service
