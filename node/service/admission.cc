@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
+#include <ranges>
 #include <string>
 #include <utility>
 
@@ -24,7 +26,16 @@ constexpr std::size_t answer_copies = 3;
 }  // namespace
 
 Admission::Admission(Parts parts, const Limits& limits)
-    : parts_(std::move(parts)), limits_(limits), ran_at_(parts_.clock.now()) {}
+    : parts_(std::move(parts)),
+      limits_(limits),
+      shares_(parts_.own_clock, parts_.timers, parts_.turns, limits.bytes_a_shard),
+      rates_(parts_.clock, parts_.timers, parts_.shard_calls, parts_.self),
+      ran_at_(parts_.clock.now()) {}
+
+void Admission::set_view(std::shared_ptr<const RingView> view) {
+  shares_.set_epoch(*view->epoch);
+  rates_.set_view(std::move(view));
+}
 
 void Admission::note_running(const autopilot::Policy& policy) {
   const Instant now = parts_.clock.now();
@@ -86,6 +97,16 @@ Result<void> Admission::reserve(std::size_t bytes, Arrival arrived, bool is_ligh
   return {};
 }
 
+Result<void> Admission::wait_for_share(const Ticket& ticket, Instant deadline,
+                                       std::uint64_t not_after_ms,
+                                       std::move_only_function<void()> resume) {
+  return shares_.wait({.bucket = ticket.bucket,
+                       .bytes = ticket.bytes,
+                       .deadline = deadline,
+                       .window_end = window_end(not_after_ms)},
+                      std::move(resume));
+}
+
 Result<Admission::Verdict> Admission::on_write(Ticket& ticket, const Bucket& bucket, BytesView key,
                                                const wire::Put& put) {
   if (auto room = parts_.check_room(key, put); !room) return std::unexpected(room.error());
@@ -124,7 +145,8 @@ bool Admission::may_send_large(std::size_t bytes) {
   return true;
 }
 
-void Admission::finish(const Ticket& ticket, ConnectionLoad& connection) {
+void Admission::finish(const Ticket& ticket, ConnectionLoad& connection, std::size_t answer_bytes,
+                       bool is_listed_page) {
   const std::size_t bytes = ticket.bytes;
   check(connection.requests > 0 && connection.bytes >= bytes && requests_ > 0 && bytes_ >= bytes,
         "what is finished was started");
@@ -133,6 +155,15 @@ void Admission::finish(const Ticket& ticket, ConnectionLoad& connection) {
   --requests_;
   bytes_ -= bytes;
   if (ticket.paced.bytes != 0) evictions_->end(ticket.paced);
+  shares_.work_for(ticket.bucket);
+  if (ticket.is_metered) rates_.charge(ticket.bucket, is_listed_page ? 1 : 0, answer_bytes);
+}
+
+std::vector<tenants::HeldBack> Admission::held_back() const {
+  std::map<BucketId, tenants::HeldBack> all;
+  shares_.report(all);
+  rates_.report(all);
+  return {std::views::values(all).begin(), std::views::values(all).end()};
 }
 
 /// Detects a standing queue, that is, a request queue that never drains. This is CoDel for servers
@@ -156,10 +187,6 @@ std::unexpected<Error> Admission::refuse(const char* why, Duration retry_after) 
   return std::unexpected(Error{.code = ErrorCode::overloaded,
                                .message = std::string(why) + "; nothing was executed",
                                .retry_after_ms = static_cast<std::uint32_t>(ms)});
-}
-
-std::uint64_t Admission::wall_ms() const {
-  return static_cast<std::uint64_t>(parts_.clock.wall_now().time_since_epoch().count());
 }
 
 }  // namespace coterie::service

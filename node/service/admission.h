@@ -3,6 +3,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
+#include <vector>
 
 #include "base/error.h"
 #include "base/instant.h"
@@ -14,31 +16,40 @@
 #include "node/coordinator/common/memory_gauge.h"
 #include "node/service/evictions.h"
 #include "node/service/request.h"
+#include "node/service/tenants/fair_shares.h"
+#include "node/service/tenants/rate_limits.h"
 #include "ring/autopilot_state.h"
 #include "storage/store.h"
 
 namespace coterie::service {
 
 /// Decides whether a client's request goes, waits or is refused. An error is a refusal. The service
-/// asks at four points, and the first reason that applies wins:
+/// asks at five points, and the first reason that applies wins:
 ///
 ///     on_arrival()  1. the node was frozen, and may have been removed
-///     admit()       2. the disk is behind with its writes
-///                   3. a change has missed its write window
-///                   4. the deadline has passed
-///                   5. the process is short of memory
-///                   6. the connection or the shard has too much in flight, or a standing queue
-///     on_write()    7. a put would make a full bucket grow
-///                   8. eviction is behind; the request then waits
-///     may_answer()  9. the process has no memory for the large answer to a read
+///     admit()       2. the bucket is above its rate limit
+///                   3. the disk is behind with its writes
+///                   4. a change has missed its write window
+///                   5. the deadline has passed
+///                   6. the process is short of memory
+///                   7. the connection or the shard has too much in flight, or a standing queue
+///     on_begin()    8. the bucket takes more than its share of the shard; the request then waits
+///     on_write()    9. a put would make a full bucket grow
+///                  10. eviction is behind; the request then waits
+///     may_answer() 11. the process has no memory for the large answer to a read
 ///
-/// Ports, queues and the coordinator also refuse work at their own limits, or if memory is short.
-/// The limits for single buckets are in tenants/.
-/// This class does no I/O, and is used on the shard's event loop.
+/// admit(), on_begin() and finish() also charge the request to its bucket's share and rate limit.
+/// Ports, queues and the coordinator refuse work at their own limits, or if memory is short.
+/// Used by one thread.
 class Admission {
  public:
   struct Parts {
     const ClampedClock& clock;
+    const Clock& own_clock;  ///< unlike `clock`, it never stands still during an event
+    Timers& timers;
+    const Turns& turns;
+    ShardCalls& shard_calls;
+    ShardCalls::Target self;
     MemoryGauge memory = {};
     /// Refuses a put that would make a full bucket grow.
     std::function<Result<void>(BytesView key, const wire::Put& put)> check_room;
@@ -55,6 +66,7 @@ class Admission {
     Duration delay_interval = limits::queue_delay_interval;
   };
   struct Request {
+    const Bucket& bucket;
     std::size_t bytes = 0;
     Arrival arrived;
     Instant deadline;
@@ -62,15 +74,15 @@ class Admission {
     Backlog backlog = Backlog::none;
     std::uint64_t not_after_ms = 0;  ///< as in wire::Apply, if this shard executes the request
     bool only_reads = false;
-    /// True if the request continues after a wait. It counts as in flight already. admit() then
-    /// checks only the disk and the deadline, and for a read also the memory.
-    bool is_resumed = false;
-    /// True if other buckets make the shard busy. The request is then not refused for its delay,
-    /// and its connection has higher limits.
-    bool is_light = false;
+    bool is_metered = false;  ///< true if the bucket's rate limit applies
+    /// The requests that this one counts as at the rate limit. If 0, only its bytes count, and the
+    /// limit does not refuse it.
+    double tokens = 1;
   };
   /// What an admitted request holds until finish().
   struct Ticket {
+    BucketId bucket;
+    bool is_metered = false;
     std::size_t bytes = 0;
     Evictions::Write paced = {};  ///< has no bytes unless this is a write to a bucket that evicts
   };
@@ -78,6 +90,7 @@ class Admission {
 
   Admission(Parts parts, const Limits& limits);
 
+  void set_view(std::shared_ptr<const RingView> view);
   /// `evictions` must live as long as requests are served.
   void set_evictions(Evictions& evictions) { evictions_ = &evictions; }
   [[nodiscard]] Evictions* evictions() const { return evictions_; }
@@ -89,13 +102,13 @@ class Admission {
   /// Notices that this process was frozen for so long that the autopilot may have removed the node.
   /// Call this about once a second.
   void note_running(const autopilot::Policy& policy);
-  /// After such a stall, the node needs a moment to hear of its removal, and must not answer from
-  /// its own copies meanwhile. Calls of registers need not ask, because they ask a majority.
+  /// Refuses requests for a few seconds after such a stall, because the node may not have heard of
+  /// its removal yet. Calls of registers skip this check, because a majority answers them.
   [[nodiscard]] Result<void> on_arrival(const autopilot::Policy& policy) {
     return policy.replace_after.count() == 0 ? Result<void>() : check_stall(policy);
   }
 
-  /// Counts a request as in flight, or refuses it. A request may exceed the size limit of its
+  /// Counts a new request as in flight, or refuses it. A request may exceed the size limit of its
   /// connection or shard if it is the only one in flight there.
   ///
   /// How long the request has been queued is known only as a range (see Arrival). The longest
@@ -106,47 +119,84 @@ class Admission {
   /// always_inline, g++ does not inline this function, because the library is too large.
   [[nodiscard, gnu::always_inline]] Result<void> admit(const Request& request,
                                                        ConnectionLoad& connection, Instant now) {
-    if (request.backlog >= Backlog::clients_wait) return disk_refusal();
-    if (request.not_after_ms != 0 && !request.is_resumed) {
+    shares_.work_for(request.bucket.id);
+    if (request.is_metered && request.tokens == 0) {
+      rates_.charge(request.bucket.id, 0, request.bytes);
+    } else if (request.is_metered) {
+      if (auto goes = rates_.admit(request.bucket, request.tokens, request.bytes); !goes)
+        return goes;
+    }
+    if (is_disk_behind(request)) return disk_refusal();
+    if (request.not_after_ms != 0) {
       if (auto in_time = check_window(request.not_after_ms, wall_ms()); !in_time) return in_time;
     }
     if (request.deadline <= now) return expire();
-    // A resumed write already holds its memory, and frees it by finishing. A resumed read has yet
-    // to allocate its answer, so it is refused like a new request.
-    if ((!request.is_resumed || request.only_reads) && parts_.memory.is_short()) {
+    if (parts_.memory.is_short()) return std::unexpected(MemoryGauge::refusal());
+    return reserve(request.bytes, request.arrived, shares_.is_light(request.bucket.id), connection,
+                   now);
+  }
+  /// Judges an admitted request again after a wait. Only the reasons 3, 5 and 6 apply.
+  [[nodiscard, gnu::always_inline]] Result<void> admit_again(const Request& request, Instant now) {
+    shares_.work_for(request.bucket.id);
+    if (is_disk_behind(request)) return disk_refusal();
+    if (request.deadline <= now) return expire();
+    // A write already holds its memory, and frees it by finishing. A read has yet to allocate its
+    // answer, so it is refused like a new request.
+    if (request.only_reads && parts_.memory.is_short())
       return std::unexpected(MemoryGauge::refusal());
-    }
-    if (request.is_resumed) return {};
-    return reserve(request.bytes, request.arrived, request.is_light, connection, now);
+    return {};
+  }
+  /// Counts a query of an index towards its bucket's rate limit, or refuses it.
+  [[nodiscard]] Result<void> admit_query(const Bucket& bucket) {
+    return bucket.has_max_rate() ? rates_.admit(bucket, 1, 0) : Result<void>();
   }
 
-  /// Judges an admitted write whose records are in memory. After `wait`, call delay(), and ask
-  /// again when the write resumes: a write waits only once. `key` is the stored key.
+  /// Judges an admitted request whose records are in memory. After `wait`, call wait_for_share(),
+  /// and ask again with `has_waited` when the request resumes. A write is then refused if it has
+  /// missed its window.
+  [[nodiscard, gnu::always_inline]] Result<Verdict> on_begin(BucketId bucket, bool has_waited,
+                                                             std::uint64_t not_after_ms) {
+    if (has_waited) [[unlikely]] {
+      const auto in_time = check_window(not_after_ms, wall_ms());
+      if (!in_time) return std::unexpected(in_time.error());
+    } else if (shares_.must_wait(bucket)) [[unlikely]] {
+      return Verdict::wait;
+    }
+    shares_.begin_request(bucket);
+    return Verdict::go;
+  }
+  /// Calls `resume` in a later event, or refuses the request. See FairShares::wait().
+  [[nodiscard]] Result<void> wait_for_share(const Ticket& ticket, Instant deadline,
+                                            std::uint64_t not_after_ms,
+                                            std::move_only_function<void()> resume);
+
+  /// Judges a put that on_begin() has let go. After `wait`, call delay(), and ask again when the
+  /// put resumes. It then gets `go`, because a write waits only once. `key` is the stored key.
   [[nodiscard]] Result<Verdict> on_write(Ticket& ticket, const Bucket& bucket, BytesView key,
                                          const wire::Put& put);
-  /// The same for the change of a register. Only the coordinator can check its size.
+  /// Judges the change of a register. Reason 9 is left to the coordinator, which learns the size.
   [[nodiscard]] Verdict on_write(Ticket& ticket, const Bucket& bucket, BytesView partition_key);
   /// Calls `resume` in a later event. The wait uses at most half of the time until the deadline
   /// or wire::Put::not_after_ms, so the write is slowed but not refused.
   void delay(const Ticket& ticket, Instant deadline, std::uint64_t not_after_ms,
              std::move_only_function<void()> resume);
 
-  /// Refuses a write that has missed its window during a wait.
-  [[nodiscard]] Result<void> check_in_window(std::uint64_t not_after_ms) const {
-    return check_window(not_after_ms, wall_ms());
-  }
-  /// Returns the time at which a write's window closes, or Instant::max() if `not_after_ms` is 0.
-  [[nodiscard]] Instant window_end(std::uint64_t not_after_ms) const;
-
-  /// Returns false if the answer to a read is large, and the process has no memory to send it. The
-  /// caller must then send MemoryGauge::refusal() instead. admit() cannot check this, because the
-  /// answer's size is not known yet. The answer to a write is always sent, because the write has
-  /// already been executed.
+  /// Returns false if the process lacks the memory to send this large answer to a read. The caller
+  /// must then send MemoryGauge::refusal(). The answer to a write is always sent, because the write
+  /// has been executed.
   [[nodiscard]] bool may_answer(std::size_t bytes, bool is_read) {
     return bytes <= MemoryGauge::small_answer_bytes || !is_read || may_send_large(bytes);
   }
-  /// Releases what a request holds. Call this when its answer is sent.
-  void finish(const Ticket& ticket, ConnectionLoad& connection);
+  /// Releases what a request holds, and charges its answer. A page of a bucket's listing takes one
+  /// more token of the rate limit, if it has records.
+  void finish(const Ticket& ticket, ConnectionLoad& connection, std::size_t answer_bytes,
+              bool is_listed_page);
+
+  /// Gives access for the work that passes none of the points above: the requests of other nodes,
+  /// and the later events of a request.
+  [[nodiscard]] tenants::FairShares& shares() { return shares_; }
+  [[nodiscard]] const tenants::FairShares& shares() const { return shares_; }
+  [[nodiscard]] std::vector<tenants::HeldBack> held_back() const;
 
   /// Returns true while the shard is overloaded, meaning that for a whole `delay_interval` every
   /// request was queued for longer than `delay_target`. In this state, reads contact no more owners
@@ -154,11 +204,15 @@ class Admission {
   [[nodiscard]] bool is_under_pressure(Instant now) const { return is_standing_ && is_recent(now); }
   [[nodiscard]] std::size_t requests() const { return requests_; }
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
-  [[nodiscard]] std::uint64_t expired() const { return expired_; }  ///< counts reason 4
-  [[nodiscard]] std::uint64_t refused() const { return refused_; }  ///< counts reason 6
+  [[nodiscard]] std::uint64_t expired() const { return expired_; }  ///< counts reason 5
+  [[nodiscard]] std::uint64_t refused() const { return refused_; }  ///< counts reason 7
 
  private:
   [[nodiscard]] Result<void> check_stall(const autopilot::Policy& policy);
+  [[nodiscard, gnu::always_inline]] bool is_disk_behind(const Request& request) {
+    return shares_.backlog_for(request.bucket.id, request.bytes, request.backlog) >=
+           Backlog::clients_wait;
+  }
   [[nodiscard]] static Result<void> disk_refusal();
   [[nodiscard]] Result<void> expire();
   [[nodiscard]] Result<void> reserve(std::size_t bytes, Arrival arrived, bool is_light,
@@ -169,10 +223,14 @@ class Admission {
   }
   void look_at_queue(Duration delay, Instant now);
   [[nodiscard]] std::unexpected<Error> refuse(const char* why, Duration retry_after);
-  [[nodiscard]] std::uint64_t wall_ms() const;
+  /// Returns the time at which a write's window closes, or Instant::max() if `not_after_ms` is 0.
+  [[nodiscard]] Instant window_end(std::uint64_t not_after_ms) const;
+  [[nodiscard]] std::uint64_t wall_ms() const { return ms_since_1970(parts_.clock.wall_now()); }
 
   Parts parts_;
   Limits limits_;
+  tenants::FairShares shares_;
+  tenants::RateLimits rates_;
   Evictions* evictions_ = nullptr;
   std::size_t requests_ = 0;
   std::size_t bytes_ = 0;

@@ -350,7 +350,7 @@ void RetryingClient::deliver() {
   for (auto& [id, answer] : std::exchange(arrived_, {})) {
     Result<AnyReply>& reply = *answer.typed;
     // The callback encodes the answer, which may cost more than the request did.
-    tenants::FairShares& shares = parts_.service.shares();
+    tenants::FairShares& shares = parts_.service.admission().shares();
     const Pending& pending = *pending_.find(id);
     if (shares.is_shared()) shares.work_for(bucket_of(pending));
     if (reply) steps_began_ = pending.steps_began.value_or(pending.began);

@@ -85,7 +85,15 @@ double metered_requests(const Request& request, const Epoch& epoch) {
 Service::Service(const Parts& parts, const Options& options)
     : parts_(parts),
       options_(options),
-      admission_({parts.clock, options.memory, parts.check_room}, options.admission),
+      admission_({parts.clock,
+                  parts.own_clock,
+                  parts.timers,
+                  parts.turns,
+                  parts.shard_calls,
+                  {options.node, options.shard},
+                  options.memory,
+                  parts.check_room},
+                 options.admission),
       forwards_({.clock = parts.clock,
                  .timers = parts.timers,
                  .links = parts.links,
@@ -95,9 +103,7 @@ Service::Service(const Parts& parts, const Options& options)
                  .settle = parts.settle}),
       meter_(parts.log, options.slow),
       quorums_(options.node, parts.clock, parts.links),
-      router_({parts.links, parts.placements, forwards_, quorums_, parts.coordinator}),
-      shares_(parts.own_clock, parts.timers, parts.turns, options.admission.bytes_a_shard),
-      rates_(parts.clock, parts.timers, parts.shard_calls, {options.node, options.shard}) {}
+      router_({parts.links, parts.placements, forwards_, quorums_, parts.coordinator}) {}
 
 Service::~Service() {
   clients_.for_each(
@@ -374,7 +380,7 @@ void Service::relay(ClientHandle handle, const wire::FrameHeader& header, BytesV
     }
   }
   Answer answer = protocol_of(*client).translate(header, body);
-  if (client->is_metered && header.kind == wire::Kind::scan_reply) {
+  if (client->ticket.is_metered && header.kind == wire::Kind::scan_reply) {
     const auto page = wire::decode<wire::ScanReply>(body);
     answer.has_records = page && has_records(*page);
   }
@@ -453,30 +459,28 @@ template <class Request>
 std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Place& place,
                                                     const Request& request, activity::Route route) {
   const Instant now = parts_.clock.now();
-  Admission::Request asked{.bytes = in.call.bytes,
+  Admission::Request asked{.bucket = *place.bucket,
+                           .bytes = in.call.bytes,
                            .arrived = in.call.arrived,
                            .deadline = deadline_of(in.call),
-                           .only_reads = !is_write(request),
-                           .is_resumed = in.client.has_value(),
-                           .is_light = shares_.is_light(place.bucket->id)};
-  shares_.work_for(place.bucket->id);
-  const bool is_metered = place.bucket->has_max_rate() && in.call.is_metered && !in.client &&
-                          !is_for_backups(request, *place.bucket);
-  if (is_metered && in.call.is_admitted) {
-    rates_.charge(place.bucket->id, 0, in.call.bytes);
-  } else if (is_metered) {
-    const double requests = metered_requests(request, *view_->epoch);
-    if (auto goes = rates_.admit(*place.bucket, requests, in.call.bytes); !goes) {
-      refuse(in, goes.error());
-      return std::nullopt;
-    }
-  }
+                           .only_reads = !is_write(request)};
   if (route == activity::Route::here) {
-    if (!asked.only_reads) {
-      asked.backlog = shares_.backlog_for(place.bucket->id, in.call.bytes, parts_.store.backlog());
-    }
+    if (!asked.only_reads) asked.backlog = parts_.store.backlog();
     // The window of a put is checked against its timestamp, in node/replica/mint.cc.
     if constexpr (std::is_same_v<Request, wire::Apply>) asked.not_after_ms = request.not_after_ms;
+  }
+  if (in.client) {
+    if (auto goes = admission_.admit_again(asked, now); !goes) {
+      fail(*in.client, goes.error());
+      return std::nullopt;
+    }
+    clients_.find(in.client->value)->timing.route = route;
+    return in.client;
+  }
+  if (place.bucket->has_max_rate() && in.call.is_metered &&
+      !is_for_backups(request, *place.bucket)) {
+    asked.is_metered = true;
+    asked.tokens = in.call.is_admitted ? 0 : metered_requests(request, *view_->epoch);
   }
   // A dummy connection, used if the client is connected to another shard. That shard counts the
   // request against the real connection's limits.
@@ -487,10 +491,6 @@ std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Pl
     refuse(in, goes.error());
     return std::nullopt;
   }
-  if (in.client) {
-    clients_.find(in.client->value)->timing.route = route;
-    return in.client;
-  }
   parts_.coordinator.set_under_pressure(admission_.is_under_pressure(now));
   // Admission counts every request in the slab against this limit, so a slot is free.
   const std::uint64_t id = clients_.take(options_.admission.requests_a_shard).value();
@@ -498,7 +498,8 @@ std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Pl
   client.from = in.from;
   client.protocol = in.call.protocol;
   client.request_id = in.call.request_id;
-  client.ticket = {.bytes = in.call.bytes};
+  client.ticket = {
+      .bucket = place.bucket->id, .is_metered = asked.is_metered, .bytes = asked.bytes};
   client.arrived = in.call.arrived.latest;
   client.latency = nullptr;
   if (is_here && std::is_same_v<Request, wire::Get>) client.latency = &counters_.get_latency;
@@ -508,7 +509,6 @@ std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Pl
   client.may_have_run = in.may_have_run;
   client.followers = in.call.followers;
   client.is_repeatable = in.call.is_repeatable;
-  client.is_metered = is_metered;
   client.timing.begin(request, route, now);
   // Any owner serves a follower read, and a request to an eventual bucket. But a node that is no
   // owner forwards them to the first one, unless the read names further registers.
@@ -542,24 +542,21 @@ void Service::park(const Incoming& in, const Request& request, ClientHandle clie
 template <class Request>
 bool Service::waits_for_share(const Incoming& in, const Place& place, const Request& request,
                               ClientHandle client) {
-  const BucketId bucket = place.bucket->id;
   std::uint64_t not_after_ms = 0;
   if constexpr (requires { request.not_after_ms; }) not_after_ms = request.not_after_ms;
-  Result<void> goes;
-  if (in.has_share) [[unlikely]] {
-    goes = admission_.check_in_window(not_after_ms);
-  } else if (shares_.must_wait(bucket)) [[unlikely]] {
-    Incoming next = in;
-    next.has_share = true;
-    goes = shares_.wait({.bucket = bucket,
-                         .bytes = in.call.bytes,
-                         .deadline = deadline_of(in.call),
-                         .window_end = admission_.window_end(not_after_ms)},
-                        [resume = resumption(next, request, client)]() mutable { resume(true); });
-    if (goes) return true;
+  const auto verdict = admission_.on_begin(place.bucket->id, in.has_share, not_after_ms);
+  if (verdict && *verdict == Admission::Verdict::go) return false;
+  if (!verdict) {
+    fail(client, verdict.error());
+    return true;
   }
-  goes ? shares_.begin_request(bucket) : fail(client, goes.error());
-  return !goes;
+  Incoming next = in;
+  next.has_share = true;
+  const auto waits = admission_.wait_for_share(
+      ticket_of(client), deadline_of(in.call), not_after_ms,
+      [resume = resumption(next, request, client)]() mutable { resume(true); });
+  if (!waits) fail(client, waits.error());
+  return true;
 }
 
 /// Holds a write back while eviction is behind, then restarts it.
@@ -648,13 +645,9 @@ void Service::send(ClientHandle handle, const Client& client, Answer&& answer, E
   const bool is_here = client.from.shard == options_.shard;
   ConnectionLoad elsewhere{.requests = 1, .bytes = client.ticket.bytes};
   auto* load = is_here ? protocol.load(client.from.connection) : &elsewhere;
-  admission_.finish(client.ticket, load != nullptr ? *load : elsewhere);
+  admission_.finish(client.ticket, load != nullptr ? *load : elsewhere, answer.bytes.size(),
+                    answer.has_records && client.timing.subject.key.view().empty());
   measure(client, ending);
-  shares_.work_for(client.timing.subject.bucket);
-  if (const activity::Subject& subject = client.timing.subject; client.is_metered) {
-    const bool is_listing = subject.key.view().empty() && answer.has_records;
-    rates_.charge(subject.bucket, is_listing ? 1 : 0, answer.bytes.size());
-  }
   if (is_here) {
     protocol.send(client.from.connection, client.request_id, std::move(answer));
   } else {

@@ -4,9 +4,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <map>
+#include <memory>
 #include <optional>
-#include <ranges>
 #include <type_traits>
 #include <utility>
 #include <vector>
@@ -31,8 +30,6 @@
 #include "node/service/quorum_watch.h"
 #include "node/service/request.h"
 #include "node/service/router.h"
-#include "node/service/tenants/fair_shares.h"
-#include "node/service/tenants/rate_limits.h"
 #include "storage/records/record_roles.h"
 
 namespace coterie::service {
@@ -129,15 +126,11 @@ class Service {
   /// Registers a protocol. Call this before the first request, and in the same order on every
   /// shard. The protocol must outlive this object.
   ProtocolId add(ClientProtocol& protocol);
-  /// `evictions` must live as long as requests are served.
-  void set_evictions(Evictions& evictions) { admission_.set_evictions(evictions); }
-  [[nodiscard]] Evictions* evictions() const { return admission_.evictions(); }
   void set_view(std::shared_ptr<const RingView> view) {
     meter_.set_epoch(view->epoch);
     quorums_.set_view(view);
     router_.set_view(view);
-    shares_.set_epoch(*view->epoch);
-    rates_.set_view(view);
+    admission_.set_view(view);
     view_ = std::move(view);
   }
   [[nodiscard]] bool was_deleted(BucketId bucket) const {
@@ -189,10 +182,6 @@ class Service {
   /// Starts a request anew if another owner is likely to answer; see Forwards::OnStuck.
   [[nodiscard]] bool start_anew(coordinator::ClientHandle handle, const AnyRequest& request,
                                 Instant deadline);
-  /// Counts a command towards its bucket's rate limit. Errors: those of RateLimits::admit().
-  [[nodiscard]] Result<void> admit_at_rate(const Bucket& bucket) {
-    return bucket.has_max_rate() ? rates_.admit(bucket, 1, 0) : Result<void>();
-  }
   /// Counts a request that its client has refused without calling serve().
   void count_failure() { ++counters_.failed; }
   /// Call this about once a second (see Admission).
@@ -204,14 +193,7 @@ class Service {
   [[nodiscard]] const Forwards& forwards() const { return forwards_; }
   [[nodiscard]] QuorumWatch& quorums() { return quorums_; }
   [[nodiscard]] const QuorumWatch& quorums() const { return quorums_; }
-  [[nodiscard]] tenants::FairShares& shares() { return shares_; }
-  [[nodiscard]] const tenants::FairShares& shares() const { return shares_; }
-  [[nodiscard]] std::vector<tenants::HeldBack> held_back() const {
-    std::map<BucketId, tenants::HeldBack> all;
-    shares_.report(all);
-    rates_.report(all);
-    return {std::views::values(all).begin(), std::views::values(all).end()};
-  }
+  [[nodiscard]] Admission& admission() { return admission_; }
   [[nodiscard]] const Admission& admission() const { return admission_; }
   [[nodiscard]] const Counters& counters() const { return counters_; }
   [[nodiscard]] const activity::RequestMeter& meter() const { return meter_; }
@@ -241,7 +223,6 @@ class Service {
     bool may_have_run = false;  // true for a change that such an owner may have executed
     Followers followers = Followers::none;  // as in Call
     bool is_repeatable = false;             // as in Call
-    bool is_metered = false;                // its answer counts towards a rate limit
     // Slab calls this before it reuses the object. There is nothing to clear, because admitting the
     // next request overwrites all members.
     void reset() {}
@@ -342,8 +323,6 @@ class Service {
   activity::RequestMeter meter_;
   QuorumWatch quorums_;
   Router router_;
-  tenants::FairShares shares_;
-  tenants::RateLimits rates_;
 };
 
 }  // namespace coterie::service

@@ -99,11 +99,12 @@ void CoordinatorPort::run_rpcs() {
                                     .only_reads = true};
     call.is_plain_read =
         rpc.kind == registers::Rpc::Kind::look || rpc.kind == registers::Rpc::Kind::recheck;
-    const auto write = announce(rpc.kind, call, *view_->epoch, parts_.service.evictions());
+    const auto write =
+        announce(rpc.kind, call, *view_->epoch, parts_.service.admission().evictions());
     parts_.rpcs->apply(std::move(call), [this, active = id, sent = std::move(rpc),
                                          write](const Result<wire::ApplyReply>& reply) {
       const ClampedClock::Hold hold(parts_.clock);
-      if (write.bytes != 0) parts_.service.evictions()->end(write);
+      if (write.bytes != 0) parts_.service.admission().evictions()->end(write);
       parts_.coordinator.on_rpc(
           active, sent, reply ? Result<BytesView>(reply->result) : std::unexpected(reply.error()),
           now());
@@ -203,7 +204,7 @@ std::uint32_t CoordinatorPort::send_all(std::span<const coordinator::Target> tar
   if constexpr (std::is_same_v<Message, wire::ReplicaWrite>) {
     // Charge this event to the write's bucket. A write that reads first does most of its work when
     // the answer to the read arrives.
-    tenants::FairShares& shares = parts_.service.shares();
+    tenants::FairShares& shares = parts_.service.admission().shares();
     if (shares.is_shared()) shares.work_for(bucket_of_key(message.key));
   }
   if (targets.empty()) return 0;

@@ -95,14 +95,18 @@ std::optional<wire::ReplicaScope> scope_of(BytesView body) {
 }
 
 template <class Message>
+BucketId bucket_in(const Message& message) {
+  if constexpr (requires { message.bucket; }) {
+    return message.bucket;
+  } else {
+    return bucket_of_key(message.key);
+  }
+}
+
+template <class Message>
 BucketId bucket_named_in(BytesView body) {
   const auto message = wire::decode<Message>(body);
-  if (!message) return {};
-  if constexpr (requires { message->bucket; }) {
-    return message->bucket;
-  } else {
-    return bucket_of_key(message->key);
-  }
+  return message ? bucket_in(*message) : BucketId{};
 }
 
 }  // namespace
@@ -135,6 +139,20 @@ struct PeerRequests::Table {
     if (!message) return std::unexpected(message.error());
     return self.serve(*message, envelope);
   }
+  /// Makes the row of a request that works for a client. The same row lets the request wait for its
+  /// bucket's share of the shard, and charges the bucket.
+  template <class Message>
+  static constexpr Row paced(wire::Kind kind, decltype(Row::wanted) wanted,
+                             decltype(Row::scope) scope) {
+    const Row::Serve charged = [](PeerRequests& self, wire::Kind /*kind*/, BytesView body,
+                                  const Envelope& envelope) -> Result<Answer> {
+      const auto message = wire::decode<Message>(body);
+      if (!message) return std::unexpected(message.error());
+      self.parts_.shares.begin_request(bucket_in(*message));
+      return self.serve(*message, envelope);
+    };
+    return {kind, charged, wanted, ParkedFrames::Whose::quorums, scope, bucket_named_in<Message>};
+  }
   template <class Part>
   static Result<Answer> answered(PeerRequests& self, Part& part, wire::Kind kind, BytesView body,
                                  const Envelope& envelope) {
@@ -155,17 +173,15 @@ struct PeerRequests::Table {
     using enum wire::Kind;
     using enum ParkedFrames::Whose;
     static constexpr std::array rows = {
-        Row{replica_write, decoded<wire::ReplicaWrite>, wanted_of<wire::ReplicaWrite>, quorums,
-            scope_of<wire::ReplicaWrite>, bucket_named_in<wire::ReplicaWrite>},
-        Row{replica_read, decoded<wire::ReplicaRead>, wanted_of<wire::ReplicaRead>, quorums,
-            scope_of<wire::ReplicaRead>, bucket_named_in<wire::ReplicaRead>},
+        paced<wire::ReplicaWrite>(replica_write, wanted_of<wire::ReplicaWrite>,
+                                  scope_of<wire::ReplicaWrite>),
+        paced<wire::ReplicaRead>(replica_read, wanted_of<wire::ReplicaRead>,
+                                 scope_of<wire::ReplicaRead>),
         Row{glance, decoded<wire::Glance>, wanted_of<wire::Glance>, quorums},
-        Row{replica_scan, decoded<wire::ReplicaScan>, nullptr, quorums, scope_of<wire::ReplicaScan>,
-            bucket_named_in<wire::ReplicaScan>},
-        Row{index_scan, decoded<wire::IndexScan>, nullptr, quorums, nullptr,
-            bucket_named_in<wire::IndexScan>},
-        Row{register_prepare, decoded<wire::RegisterPrepare>, wanted_of<wire::RegisterPrepare>,
-            quorums, scope_of<wire::RegisterPrepare>, bucket_named_in<wire::RegisterPrepare>},
+        paced<wire::ReplicaScan>(replica_scan, nullptr, scope_of<wire::ReplicaScan>),
+        paced<wire::IndexScan>(index_scan, nullptr, nullptr),
+        paced<wire::RegisterPrepare>(register_prepare, wanted_of<wire::RegisterPrepare>,
+                                     scope_of<wire::RegisterPrepare>),
         Row{replica_inspect, decoded<wire::ReplicaInspect>, wanted_of<wire::ReplicaInspect>,
             quorums},
         Row{purge_list, decoded<wire::PurgeList>},
@@ -367,7 +383,6 @@ void PeerRequests::refuse(ConnectionId connection, std::uint64_t request_id, Err
 
 Result<PeerRequests::Answer> PeerRequests::serve(const wire::ReplicaWrite& message,
                                                  const Envelope& envelope) {
-  parts_.shares.begin_request(bucket_of_key(message.key));
   if (parts_.shares.is_shared()) {
     parts_.shares.note_replica_write(bucket_of_key(message.key), message.record.size(),
                                      parts_.store.backlog());
@@ -383,7 +398,6 @@ Result<PeerRequests::Answer> PeerRequests::serve(const wire::ReplicaWrite& messa
 
 Result<PeerRequests::Answer> PeerRequests::serve(const wire::ReplicaRead& message,
                                                  const Envelope& envelope) {
-  parts_.shares.begin_request(bucket_of_key(message.key));
   auto read = parts_.replicas.read(message);
   if (!read) return std::unexpected(read.error());
   const wire::ReplicaReadReply reply{.digest = read->digest,
@@ -404,7 +418,6 @@ Result<PeerRequests::Answer> PeerRequests::serve(const wire::Glance& message,
 
 Result<PeerRequests::Answer> PeerRequests::serve(const wire::ReplicaScan& message,
                                                  const Envelope& envelope) {
-  parts_.shares.begin_request(message.bucket);
   const auto page = parts_.replicas.scan(message);
   if (!page) return std::unexpected(page.error());
   auto reply = scan_reply<wire::ReplicaScanReply>(*page, message.known_hash);
@@ -417,7 +430,6 @@ Result<PeerRequests::Answer> PeerRequests::serve(const wire::ReplicaScan& messag
 /// Entries are only candidates, so the answer need not wait until they are durable.
 Result<PeerRequests::Answer> PeerRequests::serve(const wire::IndexScan& message,
                                                  const Envelope& envelope) {
-  parts_.shares.begin_request(message.bucket);
   index::KeptIndex::Page page;
   if (auto done = parts_.indexes.read(message, page); !done) return std::unexpected(done.error());
   return Answer{.rests = {}, .frame = wire::encode(page.reply, envelope)};
@@ -439,7 +451,6 @@ Result<PeerRequests::Answer> PeerRequests::serve(const wire::ReplicaInspect& mes
 
 Result<PeerRequests::Answer> PeerRequests::serve(const wire::RegisterPrepare& message,
                                                  const Envelope& envelope) {
-  parts_.shares.begin_request(bucket_of_key(message.key));
   const auto prepared = parts_.replicas.promise(message);
   if (!prepared) return std::unexpected(prepared.error());
   const wire::RegisterPrepareReply reply{.is_granted = prepared->promise.is_granted,

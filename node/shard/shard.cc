@@ -56,7 +56,7 @@ Shard::Shard(const Environment& environment, Options options, Random random,
           [this](coordinator::Tag tag) {
             const ClampedClock::Hold hold(clock_);
             coordinator_.on_local_durable(tag, now());
-            service_.shares().end_event();
+            service_.admission().shares().end_event();
           }),
       replicas_(env_.store, gate_, options_.upkeep.handoff.book, options_.doubt, random),
       parked_(env_.store, env_.timers, env_.clock, options_.memory.parked_bytes),
@@ -257,7 +257,7 @@ PeerRequests::Parts Shard::peer_requests_parts() {
           .streams = upkeep_.streams().source(),
           .gate = gate_,
           .parked = parked_,
-          .shares = service_.shares(),
+          .shares = service_.admission().shares(),
           .connections = connections_,
           .mesh = env_.mesh,
           .settle = [this] { settle(); },
@@ -540,7 +540,7 @@ void Shard::settle() {
   const Instant next =
       std::min(coordinator_.next_wakeup().value_or(Instant::max()), links_.next_look());
   if (next != Instant::max()) wakeup_.set(next);
-  service_.shares().end_event();
+  service_.admission().shares().end_event();
 }
 
 std::vector<Unreached> Shard::check_links() {
@@ -627,8 +627,8 @@ void Shard::report_lost_links() {
 
 bool Shard::is_idle() const {
   return !connections_.has_clients() && service_.in_progress() == 0 && gate_.waiting() == 0 &&
-         parked_.size() == 0 && !service_.shares().has_waiting() && native_.removals.is_idle() &&
-         derived_.queries.is_idle() &&
+         parked_.size() == 0 && !service_.admission().shares().has_waiting() &&
+         native_.removals.is_idle() && derived_.queries.is_idle() &&
          std::ranges::all_of(hosted_.servers, &PortServer::is_drained);
 }
 
@@ -685,7 +685,7 @@ ShardStatus Shard::status() const {
   out.refused = service_.admission().refused();
   out.forwarded = service_.forwards().passed_on();
   out.hints_left = port_.hints_left();
-  if (const auto* evictions = service_.evictions()) {
+  if (const auto* evictions = service_.admission().evictions()) {
     out.evicted = evictions->evicted();
     out.leftover_bytes = evictions->leftover_bytes();
   }
@@ -715,7 +715,7 @@ ShardStatus Shard::status() const {
   out.are_owners_new = upkeep_.repair().anti_entropy().unchecked().are_owners_new(clock_.now());
   out.unreached = links_.unreached();
   out.full_buckets = upkeep_.sizes().full_buckets();
-  out.held_back = service_.held_back();
+  out.held_back = service_.admission().held_back();
   return out;
 }
 

@@ -162,8 +162,10 @@ class Shard final : public TransportHandler {
   [[nodiscard]] const Options& options() const { return options_; }
   [[nodiscard]] ShardCalls& shard_calls() { return shard_calls_; }
   /// `evictions` must live as long as the shard serves requests.
-  void set_evictions(service::Evictions& evictions) { service_.set_evictions(evictions); }
-  [[nodiscard]] service::Evictions* evictions() const { return service_.evictions(); }
+  void set_evictions(service::Evictions& evictions) {
+    service_.admission().set_evictions(evictions);
+  }
+  [[nodiscard]] service::Evictions* evictions() const { return service_.admission().evictions(); }
   /// Reports lost links to the shard's components, and sets the timer for the coordinator's next
   /// wake-up. Call this after handling each event.
   void settle();

@@ -114,7 +114,7 @@ Result<index::Query> Queries::admit(const wire::Find& find) {
                                  .retry_after_ms = 100});
   }
   auto fine = find.r == wire::Quorum() ? service_.quorums().check_read(*bucket) : Result<void>();
-  if (fine) fine = service_.admit_at_rate(*bucket);
+  if (fine) fine = service_.admission().admit_query(*bucket);
   if (!fine) return std::unexpected(fine.error());
   return query;
 }
@@ -194,7 +194,7 @@ void Queries::gather(std::uint64_t id) {
     return finish(id, Error{.code = ErrorCode::invalid_argument,
                             .message = "the index " + index.name + " was dropped"});
   }
-  service_.shares().work_for(running.bucket);
+  service_.admission().shares().work_for(running.bucket);
   wire::IndexScan scan = running.query.scan();
   scan.for_session = running.floors.has_value();
   gatherer_.gather(

@@ -3,12 +3,14 @@
 #include <doctest/doctest.h>
 
 #include <chrono>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "tests/unit/node/hand_time.h"
 #include "tests/unit/node/noted_evictions.h"
+#include "tests/unit/node/samples.h"
 
 namespace coterie::service {
 namespace {
@@ -27,12 +29,33 @@ struct AdmissionBench {
     };
     const MemoryGauge memory([this] { return is_short; },
                              [this](std::size_t bytes) { return bytes <= room_bytes; });
-    admission.emplace(Admission::Parts{clock, memory, check_room}, limits);
+    admission.emplace(Admission::Parts{clock, hand, timers, turns, calls, self, memory, check_room},
+                      limits);
+    admission->set_view(std::make_shared<RingView>(RingView{.epoch = sample_epoch(1)}));
     admission->set_evictions(evictions);
   }
   static Arrival at(Instant when) { return {.earliest = when, .latest = when}; }
   Result<void> admit(ConnectionLoad& load, std::size_t bytes, Arrival arrived, Instant now) {
-    return admission->admit({.bytes = bytes, .arrived = arrived, .deadline = now + 1s}, load, now);
+    return admission->admit(
+        {.bucket = bucket, .bytes = bytes, .arrived = arrived, .deadline = now + 1s}, load, now);
+  }
+  void finish(std::size_t bytes, ConnectionLoad& load) {
+    admission->finish({.bucket = bucket.id, .bytes = bytes}, load, 0, false);
+  }
+  /// Serves requests until `bucket` is heavy and `quiet` is light. Only Admission charges them.
+  void flood() {
+    turns.event_time = 2ms;
+    ConnectionLoad load;
+    for (int i = 0; i < 60; ++i, hand.time += 1ms) {
+      const Bucket& asked = i == 0 ? quiet : bucket;
+      REQUIRE(
+          admission
+              ->admit({.bucket = asked, .arrived = at(start), .deadline = start + 1s}, load, start)
+              .has_value());
+      admission->shares().end_event();
+      admission->finish({.bucket = asked.id}, load, 0, false);
+      admission->shares().end_event();
+    }
   }
   static std::string said(const Result<void>& result) {
     if (result) return "go";
@@ -43,6 +66,15 @@ struct AdmissionBench {
 
   HandClock hand;
   ClampedClock clock{hand};
+  HandTimers timers{hand};
+  HandTurns turns{hand};
+  const ShardCalls::Target self{node_id(1), ShardIndex{0}};
+  PeerLinks links{hand, Random(1), [](ShardIndex theirs) { return wire::Hello{.shard = theirs}; }};
+  PeerCalls peers{{hand, timers, links, self.node}};
+  Connections connections;
+  ShardCalls calls{{self, 1, hand, timers, peers, connections, nullptr, nullptr, [] {}}};
+  Bucket bucket{.id = BucketId{1}, .name = "cache"};
+  const Bucket quiet{.id = BucketId{2}, .name = "quiet"};
   NotedEvictions evictions;
   bool is_short = false;
   bool is_full = false;
@@ -73,12 +105,18 @@ TEST_CASE_FIXTURE(AdmissionBench, "the reasons to refuse a new request have thei
   limit({.requests_a_connection = 1});
   ConnectionLoad load{.requests = 1};
   is_short = true;
-  Admission::Request request{.bytes = 7,
+  Admission::Request request{.bucket = bucket,
+                             .bytes = 7,
                              .arrived = at(start),
                              .deadline = start,
                              .backlog = Backlog::clients_wait,
                              .not_after_ms = wall_ms - 30};
   const auto answer = [&] { return said(admission->admit(request, load, start)); };
+  bucket.max_bytes_per_second = 5;
+  request.is_metered = true;
+  (void)answer();  // this uses up the bytes of the limit
+  CHECK(answer().contains("the bucket is above its limit of 5 bytes per second"));
+  request.tokens = 0;
   CHECK(answer() ==
         "overloaded 100: the disk of this node is too slow for the writes; try again later");
   request.backlog = Backlog::slowed;
@@ -100,22 +138,19 @@ TEST_CASE_FIXTURE(AdmissionBench, "the reasons to refuse a new request have thei
 
 TEST_CASE_FIXTURE(AdmissionBench, "a request that has waited is judged again, but counted once") {
   is_short = true;
-  ConnectionLoad load;
   Admission::Request request{
-      .arrived = at(start), .deadline = start + 1s, .not_after_ms = 1, .is_resumed = true};
-  CHECK(said(admission->admit(request, load, start)) == "go");
+      .bucket = bucket, .arrived = at(start), .deadline = start + 1s, .not_after_ms = 1};
+  CHECK(said(admission->admit_again(request, start)) == "go");
   CHECK(admission->requests() == 0);
-  CHECK(load.requests == 0);
-  CHECK(said(admission->admit(request, load, start + 1s)).contains("the deadline passed"));
+  CHECK(said(admission->admit_again(request, start + 1s)).contains("the deadline passed"));
   request.only_reads = true;
-  CHECK(said(admission->admit(request, load, start)).contains("short of memory"));
+  CHECK(said(admission->admit_again(request, start)).contains("short of memory"));
   request.backlog = Backlog::clients_wait;
-  CHECK(said(admission->admit(request, load, start)).contains("too slow"));
+  CHECK(said(admission->admit_again(request, start)).contains("too slow"));
 }
 
 TEST_CASE_FIXTURE(AdmissionBench, "a full bucket refuses a put before eviction makes it wait") {
   constexpr auto go = Admission::Verdict::go;
-  Bucket bucket{.id = BucketId{1}, .name = "cache"};
   bucket.max_bytes = 10'000;
   ConnectionLoad load;
   REQUIRE(admit(load, 5000, at(start), start).has_value());
@@ -140,7 +175,7 @@ TEST_CASE_FIXTURE(AdmissionBench, "a full bucket refuses a put before eviction m
   admission->delay(ticket, hand.time + 2s, wall_ms - 100, [] {});
   CHECK(evictions.until == hand.time);
   CHECK(admission->on_write(ticket, bucket, "key", put).value() == go);
-  admission->finish(ticket, load);
+  admission->finish(ticket, load, 0, false);
   CHECK(evictions.held_bytes == 0);
 }
 
@@ -172,7 +207,7 @@ TEST_CASE_FIXTURE(AdmissionBench, "a connection and a shard take so many request
   CHECK(executed(third.error().code) == Executed::no);
   CHECK(admit(two, 1, at(start), start).has_value());
   CHECK_FALSE(admit(two, 1, at(start), start).has_value());
-  admission->finish({.bytes = 1}, one);
+  finish(1, one);
   CHECK(admit(two, 1, at(start), start).has_value());
   CHECK(admission->requests() == 3);
   CHECK(admission->refused() == 2);
@@ -180,13 +215,42 @@ TEST_CASE_FIXTURE(AdmissionBench, "a connection and a shard take so many request
 
 TEST_CASE_FIXTURE(AdmissionBench, "a light bucket passes a connection that others have filled") {
   limit({.requests_a_connection = 1, .bytes_a_connection = 10});
+  flood();
   ConnectionLoad link;
   REQUIRE(admit(link, 10, at(start), start).has_value());
   CHECK_FALSE(admit(link, 1, at(start), start).has_value());
   const Admission::Request light{
-      .bytes = 1, .arrived = at(start), .deadline = start + 1s, .is_light = true};
+      .bucket = quiet, .bytes = 1, .arrived = at(start), .deadline = start + 1s};
   CHECK(admission->admit(light, link, start).has_value());
   CHECK_FALSE(admission->admit(light, link, start).has_value());
+}
+
+TEST_CASE_FIXTURE(AdmissionBench, "a heavy bucket waits once, and then its window is checked") {
+  using enum Admission::Verdict;
+  CHECK(admission->on_begin(bucket.id, false, 0).value() == go);
+  flood();
+  CHECK(admission->on_begin(quiet.id, false, 0).value() == go);
+  CHECK(admission->on_begin(bucket.id, false, 0).value() == wait);
+  bool has_resumed = false;
+  CHECK(said(admission->wait_for_share({.bucket = bucket.id}, hand.time + 9s, 0,
+                                       [&] { has_resumed = true; })) == "go");
+  CHECK(admission->held_back().at(0).delayed == 1);
+  timers.advance(1s);
+  CHECK(has_resumed);
+  CHECK(admission->on_begin(bucket.id, true, wall_ms).value() == go);
+  CHECK(admission->on_begin(bucket.id, true, wall_ms - 1).error().code == ErrorCode::expired);
+}
+
+TEST_CASE_FIXTURE(AdmissionBench, "queries and the pages of a listing count at a rate limit") {
+  bucket.max_requests_per_second = 3;
+  ConnectionLoad load;
+  const Admission::Request request{
+      .bucket = bucket, .arrived = at(start), .deadline = start + 1s, .is_metered = true};
+  CHECK(said(admission->admit_query(bucket)) == "go");
+  REQUIRE(said(admission->admit(request, load, start)) == "go");
+  admission->finish({.bucket = bucket.id, .is_metered = true}, load, 0, true);
+  CHECK(admission->admit_query(bucket).error().reason == ErrorReason::rate_limited);
+  CHECK(admission->held_back().at(0).rate_limited == 1);
 }
 
 TEST_CASE_FIXTURE(AdmissionBench, "bytes are bounded too, but one request alone is always taken") {
@@ -197,15 +261,15 @@ TEST_CASE_FIXTURE(AdmissionBench, "bytes are bounded too, but one request alone 
   CHECK_FALSE(admit(one, 1, at(start), start).has_value());
   // The limit for the whole shard is reached.
   CHECK_FALSE(admit(two, 1, at(start), start).has_value());
-  admission->finish({.bytes = 1000}, one);
+  finish(1000, one);
   CHECK(admit(one, 60, at(start), start).has_value());
   CHECK(admit(one, 40, at(start), start).has_value());
   CHECK_FALSE(admit(one, 1, at(start), start).has_value());
   CHECK(admit(two, 50, at(start), start).has_value());
   CHECK_FALSE(admit(two, 1, at(start), start).has_value());
-  admission->finish({.bytes = 60}, one);
-  admission->finish({.bytes = 40}, one);
-  admission->finish({.bytes = 50}, two);
+  finish(60, one);
+  finish(40, one);
+  finish(50, two);
   CHECK(admission->bytes() == 0);
   CHECK(admission->requests() == 0);
 }
@@ -217,7 +281,7 @@ TEST_CASE_FIXTURE(AdmissionBench,
   const auto work = [&](Duration delay) {
     now += 1ms;
     const bool is_taken = admit(connection, 1, at(now - delay), now).has_value();
-    if (is_taken) admission->finish({.bytes = 1}, connection);
+    if (is_taken) finish(1, connection);
     return is_taken;
   };
   // In every 100 ms there is a burst of 60 ms, in which requests wait for 80 ms. The others do not
@@ -261,7 +325,7 @@ TEST_CASE_FIXTURE(AdmissionBench,
       const Instant now = began + i * turn / 100;
       const Arrival arrived{.earliest = began - turn, .latest = began};
       const bool is_taken = admit(connection, 1, arrived, now).has_value();
-      if (is_taken) admission->finish({.bytes = 1}, connection);
+      if (is_taken) finish(1, connection);
       if (turns >= 5 && is_taken) ++taken;
     }
   }
