@@ -10,9 +10,6 @@
 namespace coterie::tenants {
 namespace {
 
-constexpr auto of_clients = static_cast<std::size_t>(FairShares::Whose::client);
-constexpr auto of_peers = static_cast<std::size_t>(FairShares::Whose::peer);
-
 Error over_the_share(Duration queue_time) {
   const auto pause = std::chrono::ceil<std::chrono::milliseconds>(
       std::clamp<Duration>(queue_time / 2, limits::queue_delay_target, std::chrono::seconds(1)));
@@ -78,20 +75,7 @@ void FairShares::charge() {
   if (ledger_.charge(work, now) && !ledger_.knows(tenant_of(last_noted_))) last_noted_ = {};
 }
 
-/// Work that cannot wait is charged, too, and may use up a tenant's whole share. So the first
-/// request of each queue begins after limits::share_wait_most in any case.
-Instant FairShares::next_start(BucketId tenant, const Queues& queues) const {
-  Instant due = ledger_.next_start(tenant);
-  if (const auto& peers = queues.waiting[of_peers]; !peers.empty()) {
-    due = std::min(due, peers.front().since + limits::share_wait_most);
-  }
-  if (const auto& clients = queues.waiting[of_clients]; !clients.empty()) {
-    due = std::min(due,
-                   std::max(clients.front().since, queues.client_began) + limits::share_wait_most);
-  }
-  return due;
-}
-
+/// Returns true if the bucket is ahead of its share. Otherwise, the request is charged in advance.
 bool FairShares::is_ahead(BucketId bucket) {
   const BucketId tenant = tenant_of(bucket);
   if (!ledger_.is_heavy(tenant)) return false;
@@ -106,24 +90,20 @@ bool FairShares::is_ahead(BucketId bucket) {
 
 Result<void> FairShares::wait(const Request& request, std::move_only_function<void()> begin) {
   const BucketId tenant = tenant_of(request.bucket);
-  Queues& queues = queues_[tenant];
+  ShareQueue& queue = queues_[tenant];
   Counts& counts = counts_[request.bucket];
   const Instant now = clock_.now();
   const Duration queue_time = ledger_.queue_time(tenant);
-  const auto whose = static_cast<std::size_t>(request.whose);
-  const bool is_full = queues.waiting.at(whose).size() >= limits::share_waiting_requests ||
-                       queues.bytes.at(whose) >= waiting_bytes_most_;
-  if (is_full || request.deadline - now < queue_time) {
-    if (whose == of_clients) ++counts.refused;
+  if (queue.is_full(request.whose, waiting_bytes_most_) || request.deadline - now < queue_time) {
+    if (request.whose == Whose::client) ++counts.refused;
     counts.held_until = now + limits::held_back_memory;
     return std::unexpected(over_the_share(queue_time));
   }
   ++counts.delayed;
-  queues.bytes.at(whose) += request.bytes;
-  queues.waiting.at(whose).push_back(
-      {now, std::min(request.deadline, request.window_end), request.bytes, std::move(begin)});
-  ledger_.set_queued(tenant, queues.size());
-  alarm_.set(next_start(tenant, queues));
+  queue.push(request.whose, {now, std::min(request.deadline, request.window_end), request.bytes,
+                             std::move(begin)});
+  ledger_.set_queued(tenant, queue.size());
+  alarm_.set(queue.next_start(ledger_.next_start(tenant)));
   return {};
 }
 
@@ -141,31 +121,28 @@ Backlog FairShares::weigh_write(BucketId bucket, std::size_t bytes, Backlog back
 /// Gives each tenant with waiting requests one slice of this turn.
 void FairShares::release() {
   // A request that begins may add queues, but only this function erases them.
-  for (auto& [tenant, queues] : queues_) {
-    while (queues.size() > 0 && release_one(tenant, queues)) continue;
+  for (auto& [tenant, queue] : queues_) {
+    while (queue.size() > 0 && release_one(tenant, queue)) continue;
   }
   std::erase_if(queues_, [](const auto& each) { return each.second.size() == 0; });
 }
 
 /// Returns false if the tenant's next request has to wait longer.
-bool FairShares::release_one(BucketId tenant, Queues& queues) {
+bool FairShares::release_one(BucketId tenant, ShareQueue& queue) {
   const ShareLedger::Now now = read_clocks();
-  const auto& clients = queues.waiting[of_clients];
-  if (!clients.empty() && clients.front().deadline < now.time - limits::share_burst) {
-    take_first(tenant, queues, of_clients).begin();  // this only refuses the request
+  if (queue.has_late(now.time)) {
+    ShareQueue::Waiting late = queue.take_late();
+    ledger_.set_queued(tenant, queue.size());
+    late.begin();  // this only refuses the request
     return true;
   }
-  const Instant due = next_start(tenant, queues);
+  const Instant due = queue.next_start(ledger_.next_start(tenant));
   if (due > now.time || !ledger_.has_slice(tenant, now)) {
     alarm_.set(due);
     return false;
   }
-  // The requests of other nodes go first, because their work has begun already.
-  const bool is_peer = clients.empty() || (!queues.waiting[of_peers].empty() &&
-                                           queues.peers_in_a_row < limits::share_peers_in_a_row);
-  queues.peers_in_a_row = is_peer ? queues.peers_in_a_row + 1 : 0;
-  if (!is_peer) queues.client_began = now.time;
-  Waiting next = take_first(tenant, queues, is_peer ? of_peers : of_clients);
+  ShareQueue::Waiting next = queue.take_next(now.time);
+  ledger_.set_queued(tenant, queue.size());
   if (now.time - next.since >= limits::held_back_wait) {
     counts_[tenant].held_until = now.time + limits::held_back_memory;
   }
@@ -174,14 +151,6 @@ bool FairShares::release_one(BucketId tenant, Queues& queues) {
   next.begin();
   end_event();
   return true;
-}
-
-FairShares::Waiting FairShares::take_first(BucketId tenant, Queues& queues, std::size_t whose) {
-  Waiting first = std::move(queues.waiting.at(whose).front());
-  queues.waiting.at(whose).pop_front();
-  queues.bytes.at(whose) -= first.bytes;
-  ledger_.set_queued(tenant, queues.size());
-  return first;
 }
 
 bool FairShares::has_waiting() const {

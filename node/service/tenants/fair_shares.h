@@ -1,9 +1,7 @@
 #pragma once
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <map>
 
@@ -12,6 +10,7 @@
 #include "node/common/alarm.h"
 #include "node/service/tenants/held_back.h"
 #include "node/service/tenants/share_ledger.h"
+#include "node/service/tenants/share_queue.h"
 #include "node/service/tenants/write_shares.h"
 #include "ring/epoch.h"
 #include "storage/store.h"
@@ -20,13 +19,13 @@ namespace coterie::tenants {
 
 /// Shares the time of a busy shard among the buckets that use it, its *tenants*.
 ///
-/// This class times each event of the loop, and charges it to a tenant in the ShareLedger. It keeps
-/// the requests of heavy tenants in queues, and begins them when the ledger allows it. So the
+/// This class performs what ShareLedger, ShareQueue and WriteShares decide. It times each event of
+/// the loop, charges it to a tenant, and begins the waiting requests of heavy tenants. So the
 /// requests of light tenants find the loop free. A shard with one tenant measures nothing.
 /// Used by one thread.
 class FairShares {
  public:
-  enum class Whose : std::uint8_t { client, peer };
+  using Whose = ShareQueue::Whose;
   struct Request {
     BucketId bucket;
     Whose whose = Whose::client;
@@ -68,12 +67,12 @@ class FairShares {
   }
   /// Returns false if the request may begin now. Otherwise, give the request to wait().
   [[nodiscard]] bool must_wait(BucketId bucket) { return is_pacing() && is_ahead(bucket); }
-  /// Calls `begin` in a later event, soon after the deadline at the latest. Errors: overloaded, if
-  /// too many requests of the bucket wait, or if this one would miss its deadline.
+  /// Calls `begin` in a later event, when the share allows it or the deadline has passed. Errors:
+  /// overloaded, if too many requests of the bucket wait, or if this one would miss its deadline.
   [[nodiscard]] Result<void> wait(const Request& request, std::move_only_function<void()> begin);
 
-  /// Returns the backlog of the store as it applies to a client's write. If the disk is too slow,
-  /// the buckets that write little may go on for longer.
+  /// Counts a client's write, and returns the backlog by which to judge it. If the store refuses
+  /// the writes of clients, a bucket that writes little gets Backlog::slowed, and so passes.
   [[nodiscard]] Backlog backlog_for(BucketId bucket, std::size_t bytes, Backlog backlog) {
     return backlog == Backlog::none ? backlog : weigh_write(bucket, bytes, backlog);
   }
@@ -88,21 +87,6 @@ class FairShares {
   void report(std::map<BucketId, HeldBack>& all) const;
 
  private:
-  struct Waiting {
-    Instant since;
-    Instant deadline;
-    std::size_t bytes = 0;
-    std::move_only_function<void()> begin;
-  };
-  /// The waiting requests of one tenant.
-  struct Queues {
-    std::array<std::deque<Waiting>, 2> waiting;  // indexed by Whose
-    std::array<std::size_t, 2> bytes = {};
-    Instant client_began;  // when the last request of a client left its queue
-    unsigned peers_in_a_row = 0;
-
-    [[nodiscard]] std::size_t size() const { return waiting[0].size() + waiting[1].size(); }
-  };
   struct Counts {
     std::uint64_t delayed = 0;
     std::uint64_t refused = 0;
@@ -113,24 +97,22 @@ class FairShares {
   [[nodiscard]] ShareLedger::Now read_clocks() const;
   void meet(BucketId bucket);
   void charge();
-  [[nodiscard]] Instant next_start(BucketId tenant, const Queues& queues) const;
   [[nodiscard]] bool is_ahead(BucketId bucket);
   [[nodiscard]] Backlog weigh_write(BucketId bucket, std::size_t bytes, Backlog backlog);
   void release();
-  [[nodiscard]] bool release_one(BucketId tenant, Queues& queues);
-  [[nodiscard]] Waiting take_first(BucketId tenant, Queues& queues, std::size_t whose);
+  [[nodiscard]] bool release_one(BucketId tenant, ShareQueue& queue);
 
   const Clock& clock_;
   const Turns& turns_;
   std::size_t waiting_bytes_most_;
-  BucketId noted_;       // the bucket that the current event has named, or 0
-  BucketId last_noted_;  // the last bucket that any event has named
-  std::uint64_t begun_ = 0;
-  Duration charged_{};  // the loop's busy time at the last charge
+  BucketId noted_;           // the bucket that the current event has named, or 0
+  BucketId last_noted_;      // the last bucket that any event has named
+  std::uint64_t begun_ = 0;  // the requests that have begun since the last charge
+  Duration charged_{};       // the loop's busy time at the last charge
   ShareLedger ledger_;
   WriteShares writes_;
   std::map<BucketId, BucketId> other_tenant_;  // for buckets that are not their own tenant
-  std::map<BucketId, Queues> queues_;
+  std::map<BucketId, ShareQueue> queues_;
   std::map<BucketId, Counts> counts_;
   Alarm alarm_;
 };

@@ -7,25 +7,25 @@ namespace coterie::limits {
 
 /// A shard forgets a tenant this long after the tenant's last request.
 inline constexpr auto tenant_memory = std::chrono::seconds(5);
-/// After a request of another tenant, a heavy tenant stays paced for the time that this number of
-/// its own requests takes. That time is kept between `tenant_memory_least` and `tenant_memory`.
+/// A heavy tenant gets the whole shard again if no other tenant has come for as long as this many
+/// of its own requests take. That time is at least `tenant_memory_least`, and at most
+/// `tenant_memory`.
 inline constexpr int tenant_memory_requests = 1000;
 inline constexpr auto tenant_memory_least = std::chrono::milliseconds(500);
 /// The interval at which a shard computes the shares.
 inline constexpr auto share_period = std::chrono::milliseconds(50);
 /// A shard holds requests back only if it is busy for at least this part of the time.
 inline constexpr double share_busy_least = 0.25;
-/// Several tenants together get this part of a shard's time. The pauses keep all queues short.
+/// The tenants of a shared shard get this part of its time. The idle rest keeps the queues short.
 inline constexpr double share_capacity = 0.8;
 /// The time that a heavy tenant gets in one turn of the loop. One request may always begin.
 inline constexpr auto share_slice = std::chrono::microseconds(300);
-/// A heavy tenant may run this far ahead of its share, because timers are not more exact.
+/// A heavy tenant may run this far ahead of its share, because timers may be this late.
 inline constexpr auto share_burst = std::chrono::milliseconds(2);
 /// The longest pause that a tenant gets for its past work.
 inline constexpr auto share_debt_most = std::chrono::milliseconds(200);
-/// After this time, a request of another node begins even if its tenant has no share left.
-/// Otherwise this copy would miss writes. At least one client request also begins in each
-/// such interval.
+/// A request of another node waits at most this long, so that this copy misses no writes. A tenant
+/// without a share may also begin one request of a client in each such interval.
 inline constexpr auto share_wait_most = std::chrono::milliseconds(200);
 /// A waiting request of a client lets at most this number of requests of other nodes go first.
 inline constexpr unsigned share_peers_in_a_row = 8;

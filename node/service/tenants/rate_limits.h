@@ -14,9 +14,10 @@
 
 namespace coterie::tenants {
 
-/// Enforces one shard's part of the buckets' rate limits, with a token bucket for each. While a
-/// limited bucket has requests here, the shard asks the first living node for its part, its
-/// *grant*. Used by one thread.
+/// Enforces the buckets' rate limits on one shard, with a token bucket for each. A limit holds for
+/// the whole cluster, and the shard's part of it is its *grant*. While a limited bucket has
+/// requests here, the shard regularly asks the first living node for a new grant. Used by one
+/// thread.
 class RateLimits {
  public:
   RateLimits(const Clock& clock, Timers& timers, ShardCalls& calls, ShardCalls::Target self);

@@ -89,8 +89,8 @@ void ShareLedger::review(const Now& now) {
   is_shared_ = tenants_.size() > 1 || is_pacing_;
 }
 
-/// Pacing breaks up the batches of small requests, and a small request delays others only a little.
-/// So a tenant with small requests yields to others for a shorter time.
+/// Returns true if no other tenant has come lately. A tenant with cheap requests counts as alone
+/// sooner, because waiting costs it much throughput, and its requests hardly delay others.
 bool ShareLedger::is_alone(BucketId id, const Tenant& tenant, Instant now) const {
   const Duration memory = std::clamp<Duration>(tenant.cost() * limits::tenant_memory_requests,
                                                limits::tenant_memory_least, limits::tenant_memory);
@@ -104,8 +104,8 @@ Duration ShareLedger::paced(Duration work) const {
   return scaled(work, 1 / level_);
 }
 
-/// A tenant saves its unused share only while it has a queue. It then catches up after a long
-/// request of another tenant.
+/// A tenant with a queue may use the share of the past period, so that it catches up after a long
+/// request of another tenant. An idle tenant saves nothing.
 void ShareLedger::add_work(const Tenant& tenant, Account& account, Duration work, Instant began,
                            Duration turn) const {
   const Instant earliest = tenant.queued > 0 ? began - limits::share_period : began;

@@ -68,7 +68,8 @@ class ShareLedger {
     // These sums are halved in each period. Their ratio is the cost of a request.
     Duration recent_time{};
     double recent_requests = 0;
-    // Most of a request's work comes after its start, so measured work alone would admit too many.
+    // A request must fit into both accounts. Most of its work is measured only after it has begun,
+    // so `expected` gets its usual cost in advance. Otherwise too many requests would begin.
     Account measured;
     Account expected;
 

@@ -6,9 +6,11 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <string>
 #include <utility>
 
 #include "node/service/tenants/fair_level.h"
+#include "node/service/tenants/share_queue.h"
 #include "tests/unit/node/hand_time.h"
 
 using namespace coterie;
@@ -119,6 +121,36 @@ TEST_CASE("the fair level meets small demands, and divides the rest equally") {
   CHECK(tenants::fair_level({20, 1, 8}, 11) == 5);
   CHECK(tenants::fair_level({1, 2}, 10) == 9);
   CHECK(tenants::fair_level({}, 10) == 10);
+}
+
+TEST_CASE("the requests of other nodes go first in a tenant's queue, but only eight in a row") {
+  using enum tenants::ShareQueue::Whose;
+  tenants::ShareQueue queue;
+  std::string order;
+  for (int i = 0; i < 2; ++i) queue.push(client, {.bytes = 5, .begin = [&] { order += 'c'; }});
+  CHECK(queue.is_full(client, 10));
+  CHECK(!queue.is_full(peer, 10));
+  for (int i = 0; i < 18; ++i) queue.push(peer, {.begin = [&] { order += 'p'; }});
+  while (queue.size() > 0) queue.take_next({}).begin();
+  CHECK(order == "ppppppppcppppppppcpp");
+  CHECK(!queue.is_full(client, 1));
+}
+
+TEST_CASE("both lines of a tenant's queue move on without a share, and late requests leave") {
+  using enum tenants::ShareQueue::Whose;
+  constexpr Instant start{10s};
+  tenants::ShareQueue queue;
+  for (int i = 0; i < 2; ++i) queue.push(client, {.since = start, .deadline = start + 1s});
+  CHECK(queue.next_start(start + 5ms) == start + 5ms);
+  CHECK(queue.next_start(Instant::max()) == start + 200ms);
+  (void)queue.take_next(start + 200ms);
+  CHECK(queue.next_start(Instant::max()) == start + 400ms);
+  queue.push(peer, {.since = start + 100ms});
+  CHECK(queue.next_start(Instant::max()) == start + 300ms);
+  CHECK(!queue.has_late(start + 1002ms));
+  CHECK(queue.has_late(start + 1003ms));
+  CHECK(queue.take_late().since == start);
+  CHECK(!queue.has_late(start + 1h));
 }
 
 TEST_CASE("a shard with one tenant measures nothing, and lets nothing wait") {
