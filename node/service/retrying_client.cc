@@ -20,9 +20,6 @@ namespace {
 
 constexpr std::size_t request_slots = std::size_t{1} << coordinator::Slab<int>::slot_bits;
 
-/// While nodes are lost, a request of a session or with a context is refused after this many tries.
-constexpr unsigned floor_tries = 3;
-
 std::uint32_t whole_ms(Duration duration) {
   return static_cast<std::uint32_t>(std::chrono::ceil<std::chrono::milliseconds>(duration).count());
 }
@@ -36,11 +33,6 @@ Duration extra_time_of(const LocalClient::Call& call) {
   if (call.transaction_keys == 0) return {};
   return stretched(limits::local_transaction_time) +
          static_cast<std::int64_t>(call.transaction_keys) * stretched(limits::local_key_time);
-}
-
-bool may_pass_soon(ErrorCode code) {
-  if (code == ErrorCode::read_only || code == ErrorCode::hints_full) return false;
-  return retryable(code) || code == ErrorCode::expired;
 }
 
 bool runs_only_once(const AnyRequest& request) {
@@ -369,61 +361,30 @@ void RetryingClient::on_error(std::uint64_t id, Error error) {
       error.code == ErrorCode::unavailable || executed(error.code) == Executed::unknown;
   end_turn(pending, is_timeout && pending.overloaded_until == overloaded_until_);
   note_overload(pending, error);
-  if (pending.followers != Followers::none && error.code == ErrorCode::not_owner) {
-    follower_pause_of(pending.call) = parts_.turns.began() + limits::register_guest_pause;
+  Call& call = pending.call;
+  const Instant now = parts_.clock.now();
+  const bool is_floored =
+      pending.plain &&
+      std::visit([](const auto& typed) { return has_floors(typed); }, pending.plain->request());
+  const NextAttempt next = next_attempt(
+      error, pending,
+      {.now = now,
+       .turn_began = parts_.turns.began(),
+       .time_left = call.not_after_ms == 0 ? Duration::max() : time_left(call),
+       .is_apply = !pending.plain,
+       .only_reads = call.only_reads,
+       .runs_once = pending.runs_once,
+       .asked_follower = pending.followers != Followers::none,
+       .is_for_block = pending.plain && parts_.service.holds_files(bucket_of(pending)),
+       .is_bucket_deleted = parts_.service.was_deleted(bucket_of(pending)),
+       .may_need_lost_nodes = is_floored && !parts_.service.quorums().lost(now).empty()});
+  if (next.when == NextAttempt::When::never) return finish(id, std::unexpected(std::move(error)));
+  if (next.when == NextAttempt::When::now_at_coordinator) {
+    follower_pause_of(call) = parts_.turns.began() + limits::register_guest_pause;
     return try_once(id);
   }
-  if (error.reason == ErrorReason::rate_limited) {
-    pending.is_admitted = false;
-    // A command of several requests waits for a while, because a refusal would leave it half done.
-    const bool is_block = pending.plain && parts_.service.holds_files(bucket_of(pending));
-    const bool is_step = pending.steps_began &&
-                         parts_.turns.began() + std::chrono::milliseconds(error.retry_after_ms) <
-                             *pending.steps_began + limits::local_steps_time;
-    if (!is_block && !is_step) return finish(id, std::unexpected(std::move(error)));
-    if (is_block && pending.tries < limits::local_block_tries) {
-      pending.began = parts_.turns.began();
-      error.retry_after_ms = std::min(error.retry_after_ms, whole_ms(limits::local_try_time));
-    }
-  }
-  const Instant now = parts_.clock.now();
-  if (pending.window.widen(error, now)) error.retry_after_ms = 0;
-  Duration pause =
-      std::chrono::milliseconds(std::max(error.retry_after_ms, 1U << std::min(pending.tries, 7U)));
-  if (executed(error.code) == Executed::unknown) {
-    if (pending.runs_once) {
-      error.code = ErrorCode::unknown_outcome;
-      return finish(id, std::unexpected(std::move(error)));
-    }
-    if (pending.plain) pause = std::max(pause, pending.window.abandon() - now);
-    pending.may_have_run = !pending.call.only_reads;
-    if (pending.call.only_reads) error.code = ErrorCode::unavailable;
-  }
-  const Duration age = now - pending.began;
-  // A node that does not know a bucket may learn of it soon, but a deleted bucket never returns.
-  if (error.code == ErrorCode::unknown_bucket && parts_.service.was_deleted(bucket_of(pending))) {
-    error.message = "the bucket was deleted, or replaced by a restore";
-  } else if (error.code == ErrorCode::unavailable && pending.tries >= floor_tries &&
-             !pending.may_have_run && pending.plain &&
-             std::visit([](const auto& typed) { return has_floors(typed); },
-                        pending.plain->request()) &&
-             !parts_.service.quorums().lost(now).empty()) {
-    // The owners that this node has lost may be those that the request needs.
-    error.message += "; try another node";
-  } else if (may_pass_soon(error.code) && age + pause < stretched(limits::local_retry_time) &&
-             (pending.call.not_after_ms == 0 || pause < time_left(pending.call))) {
-    if (pending.call.essential_bytes != 0 && age >= stretched(limits::local_try_time)) {
-      pending.call.arguments.resize(pending.call.essential_bytes);
-    }
-    pending.pause = parts_.timers.start(pause, [this, id] { try_after_pause(id); });
-    return;
-  }
-  // If an earlier attempt may have run, the client must learn that the result is unknown. The
-  // exception is too_large: a register returns it only if no earlier attempt was executed.
-  if (pending.may_have_run && error.code != ErrorCode::too_large) {
-    error.code = ErrorCode::unknown_outcome;
-  }
-  finish(id, std::unexpected(std::move(error)));
+  if (next.is_shortened && call.essential_bytes != 0) call.arguments.resize(call.essential_bytes);
+  pending.pause = parts_.timers.start(next.pause, [this, id] { try_after_pause(id); });
 }
 
 void RetryingClient::finish(std::uint64_t id, Result<AnyReply> reply) {

@@ -10,19 +10,19 @@
 
 #include "base/env/turns.h"
 #include "base/random.h"
-#include "base/wire/write_window.h"
 #include "node/common/alarm.h"
 #include "node/coordinator/common/slab.h"
 #include "node/service/change_numbers.h"
 #include "node/service/client_protocol.h"
 #include "node/service/local_client.h"
+#include "node/service/retry_rules.h"
 #include "node/service/service.h"
 
 namespace coterie::service {
 
 /// Implements LocalClient on top of a shard's Service. Like the SDK, it gives each change an id,
-/// and retries requests when an owner fails. Requests and answers stay structs while they are in
-/// this node.
+/// and retries requests by the rules of retry_rules.h. Requests and answers stay structs while they
+/// are in this node.
 class RetryingClient final : public LocalClient, public ClientProtocol {
  public:
   struct Parts {
@@ -65,24 +65,17 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   [[nodiscard]] std::string_view name() const override { return name_; }
 
  private:
-  /// The state of a request's attempts.
-  struct Attempts {
+  /// The part of a request's state that begins with default values.
+  struct Attempts : RetryState {
     // The sequence number of a request that changes a register. Owners use it to recognise retries.
     // It is 0 until `numbers` assigns it, and stays 0 for other requests.
     std::uint64_t number = 0;
     ChangeNumbers* numbers = nullptr;
-    unsigned tries = 0;
-    bool may_have_run = false;
-    bool is_admitted = false;  // an attempt was sent, and no rate limit has refused it
-    // The time at which the command's first request began. It is set only for a later request,
-    // which the callback of a successful request has started.
-    std::optional<Instant> steps_began;
-    bool takes_turns = false;  // see Call::may_fill_memory
+    bool takes_turns = false;  // true if its retries wait in turn_queue_
     bool has_turn = false;
     Instant overloaded_until = {};          // the value of overloaded_until_ when its turn began
-    Duration excused{};                     // by how much excuse() has moved `began`
+    Duration excused{};                     // the waiting time that does not count as retry time
     Followers followers = Followers::none;  // as in Service::Call, for the current attempt
-    WriteWindow window;
     TimerId pause;
     ConnectionLoad load;
   };
@@ -92,7 +85,6 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
     std::variant<Then<wire::GetReply>, Then<wire::PutReply>, Then<wire::ScanReply>,
                  Then<wire::ApplyReply>>
         then;
-    Instant began;
     bool runs_once = false;  // a change that no second attempt can replace
     // start() sets the other members.
     void reset() { static_cast<Attempts&>(*this) = {}; }
@@ -115,8 +107,8 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   /// Extends the request's deadline by the time that has passed since `since`.
   void excuse(Pending& pending, Instant since) const;
   void begin_turn();
-  /// Call this when an attempt has ended. `was_light` means that it has got a small answer, or
-  /// none.
+  /// Lets the next queued read begin when an attempt has ended. If the attempt needed little memory
+  /// (`was_light`), two reads begin.
   void end_turn(Pending& pending, bool was_light);
   void serve(std::uint64_t id, Pending& pending);
   void name_attempt(wire::Put& put, Pending& pending, Duration patience) const;
@@ -141,11 +133,11 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   // and this vector holds the end of each group's pause.
   std::vector<Instant> follower_pauses_;
   coordinator::Slab<Pending> pending_;
-  // The reads that wait for a turn, and since when. If all large reads tried together, each would
-  // take a part of the memory, and none would get enough.
+  // Large reads that were refused as overloaded retry one after the other. If all tried together,
+  // none would get enough memory. This queue holds their ids, and since when they wait.
   std::deque<std::pair<std::uint64_t, Instant>> turn_queue_;
   std::size_t running_turns_ = 0;
-  Instant overloaded_until_ = Instant::min();
+  Instant overloaded_until_ = Instant::min();  // until then, a timeout is taken for an overload
   // Answers are queued here and delivered by a later event, because their callbacks may send new
   // requests, and the coordinator must not be re-entered while it is answering.
   std::vector<Arrived> arrived_;

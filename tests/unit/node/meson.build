@@ -35,6 +35,7 @@ unit_node = executable('unit_node',
   'shard/copies/vote_pauses_test.cc', 'shard/copies/living_page_test.cc', 'shard/shard_ranges_test.cc',
   'shard/shard_queries_test.cc',
   'shard/shard_shares_test.cc', 'service/fair_shares_test.cc', 'service/rate_limits_test.cc',
+  'service/retry_rules_test.cc',
   implicit_include_directories: false, override_options: unit_options,
   dependencies: [unit_main, node, packing, rest_formats, sim_env, storage_fakes])
 test('unit node', unit_node, suite: 'unit')
