@@ -52,7 +52,7 @@ VersionVector expired_siblings(const Record& record, WallTime now) {
 
 // Without a name, the requests of this client do not count as those of users.
 Remover::Remover(Shard& shard, std::uint64_t seed)
-    : shard_(shard), requests_(shard.make_local_client("", seed)) {}
+    : shard_(shard), requests_(shard.make_background_client(seed)) {}
 
 void Remover::start(Removal removal) {
   Load& running = load(removal.bucket);

@@ -234,7 +234,7 @@ class Steps {
 class StepsTask final : public ShardTask {
  public:
   StepsTask(Shared& node, const Parts& parts)
-      : requests_(parts.shard.make_local_client("", parts.seed)) {
+      : requests_(parts.shard.make_background_client(parts.seed)) {
     if (parts.shard.options().shard.value == 0 && !node.obstacle.get().empty())
       steps_.emplace(node, parts, *requests_);
   }

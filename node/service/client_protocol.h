@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <string_view>
 
 #include "base/bytes.h"
 #include "base/env/transport.h"
@@ -22,9 +21,6 @@ using ProtocolId = Id<struct ProtocolTag, std::uint8_t>;
 class ClientProtocol {
  public:
   virtual ~ClientProtocol() = default;
-
-  /// Returns the protocol's name for metrics and logs. It must be a string literal.
-  [[nodiscard]] virtual std::string_view name() const = 0;
 
   // These functions put a reply into the form in which the protocol's clients get it: encoded for a
   // socket, or typed. The shard that serves a request calls them. The client may be connected to

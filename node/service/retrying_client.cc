@@ -71,11 +71,11 @@ void call_back(LocalClient::Then<Reply>& then, Result<AnyReply>& reply) {
 
 }  // namespace
 
-RetryingClient::RetryingClient(const Parts& parts, std::string_view name, std::uint64_t id,
+RetryingClient::RetryingClient(const Parts& parts, activity::Caller caller, std::uint64_t id,
                                std::shared_ptr<ChangeNumbers> numbers)
     : parts_(parts),
-      name_(name),
-      protocol_(parts.service.add(*this)),
+      is_background_(caller.is_background),
+      protocol_(parts.service.add(*this, caller)),
       put_names_(id),
       id_(id),
       shared_numbers_(std::move(numbers)),
@@ -150,9 +150,9 @@ bool RetryingClient::is_lost(NodeId node) const {
   return std::ranges::binary_search(parts_.service.quorums().lost(parts_.clock.now()), node);
 }
 
-/// A user can go to another node. Background work, whose clients have no name, keeps trying.
+/// A user can go to another node. Background work keeps trying.
 bool RetryingClient::is_hopeless(const Pending& pending) const {
-  if (name_.empty() || pending.call.is_patient ||
+  if (is_background_ || pending.call.is_patient ||
       parts_.service.quorums().lost(parts_.turns.began()).empty())
     return false;
   const wire::Key key{.bucket = pending.call.bucket, .partition_key = pending.call.partition_key};
@@ -281,8 +281,7 @@ void RetryingClient::serve(std::uint64_t id, Pending& pending) {
       .arrived = {.earliest = parts_.turns.waits_since(), .latest = now},
       .followers = pending.followers,
       .is_repeatable = !pending.runs_once && pending.tries <= limits::local_put_moves,
-      // Rate limits skip background work: a client without a name, or a call with `is_patient`.
-      .is_metered = !name_.empty() && !call.is_patient && !call.is_exempt,
+      .is_metered = !is_background_ && !call.is_patient && !call.is_exempt,
       .is_admitted = std::exchange(pending.is_admitted, true) || call.is_admitted};
   if (!pending.plain) {
     wire::Apply request{.key = {.bucket = call.bucket, .partition_key = call.partition_key},

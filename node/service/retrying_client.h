@@ -4,7 +4,6 @@
 #include <deque>
 #include <memory>
 #include <optional>
-#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -32,9 +31,9 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
     Service& service;
   };
 
-  /// `name` must be a string literal. `id` must be random, because it tells this client's changes
+  /// `id` must be random, because it tells this client's changes
   /// from those of all other clients. If `numbers` is null, the client numbers its changes alone.
-  RetryingClient(const Parts& parts, std::string_view name, std::uint64_t id,
+  RetryingClient(const Parts& parts, activity::Caller caller, std::uint64_t id,
                  std::shared_ptr<ChangeNumbers> numbers = nullptr);
   RetryingClient(const RetryingClient&) = delete;
   RetryingClient& operator=(const RetryingClient&) = delete;
@@ -62,7 +61,6 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   [[nodiscard]] Answer translate(const wire::FrameHeader& header, BytesView body) const override;
   void send(ConnectionId connection, std::uint64_t request_id, Answer&& answer) override;
   [[nodiscard]] ConnectionLoad* load(ConnectionId connection) override;
-  [[nodiscard]] std::string_view name() const override { return name_; }
 
  private:
   /// The part of a request's state that begins with default values.
@@ -121,7 +119,7 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   void finish(std::uint64_t id, Result<AnyReply> reply);
 
   Parts parts_;
-  std::string_view name_;
+  bool is_background_;
   ProtocolId protocol_;
   Random put_names_;  // draws RequestId::high for each put; `low` counts its attempts
   std::uint64_t id_;

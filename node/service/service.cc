@@ -110,9 +110,9 @@ Service::~Service() {
       [this](std::uint64_t id) { parts_.timers.cancel(clients_.find(id)->patience); });
 }
 
-ProtocolId Service::add(ClientProtocol& protocol) {
+ProtocolId Service::add(ClientProtocol& protocol, activity::Caller caller) {
   protocols_.push_back(&protocol);
-  meter_.add_protocol(protocol.name());
+  meter_.add_protocol(caller);
   return ProtocolId{static_cast<std::uint8_t>(protocols_.size() - 1)};
 }
 

@@ -125,7 +125,7 @@ class Service {
 
   /// Registers a protocol. Call this before the first request, and in the same order on every
   /// shard. The protocol must outlive this object.
-  ProtocolId add(ClientProtocol& protocol);
+  ProtocolId add(ClientProtocol& protocol, activity::Caller caller);
   void set_view(std::shared_ptr<const RingView> view) {
     meter_.set_epoch(view->epoch);
     quorums_.set_view(view);

@@ -111,9 +111,16 @@ Shard::~Shard() {
 
 std::unique_ptr<service::LocalClient> Shard::make_local_client(
     std::string_view name, std::uint64_t seed, std::shared_ptr<service::ChangeNumbers> numbers) {
-  const service::RetryingClient::Parts parts{
-      .clock = clock_, .timers = env_.timers, .turns = env_.turns, .service = service_};
-  return std::make_unique<service::RetryingClient>(parts, name, seed, std::move(numbers));
+  const service::RetryingClient::Parts parts{clock_, env_.timers, env_.turns, service_};
+  return std::make_unique<service::RetryingClient>(parts, activity::Caller{.name = name}, seed,
+                                                   std::move(numbers));
+}
+
+std::unique_ptr<service::LocalClient> Shard::make_background_client(
+    std::uint64_t seed, std::shared_ptr<service::ChangeNumbers> numbers) {
+  const service::RetryingClient::Parts parts{clock_, env_.timers, env_.turns, service_};
+  return std::make_unique<service::RetryingClient>(parts, activity::Caller{.is_background = true},
+                                                   seed, std::move(numbers));
 }
 
 ShardCalls::Parts Shard::shard_calls_parts() {
@@ -177,7 +184,7 @@ CoordinatorPort::Parts Shard::port_parts() {
               },
           .coordinator = coordinator_,
           .timers = env_.timers,
-          .rpcs = make_local_client("", 0)};
+          .rpcs = make_background_client(0)};
 }
 
 void Shard::leave_hint(PartitionId partition, BytesView key, NodeId target, Duration age) {

@@ -154,6 +154,9 @@ class Shard final : public TransportHandler {
   [[nodiscard]] std::unique_ptr<service::LocalClient> make_local_client(
       std::string_view name, std::uint64_t seed,
       std::shared_ptr<service::ChangeNumbers> numbers = nullptr);
+  /// The same for the node's own work; see activity::Caller::is_background.
+  [[nodiscard]] std::unique_ptr<service::LocalClient> make_background_client(
+      std::uint64_t seed, std::shared_ptr<service::ChangeNumbers> numbers = nullptr);
   [[nodiscard]] ParkedFrames& parked() { return parked_; }
   [[nodiscard]] Connections& connections() { return connections_; }
   [[nodiscard]] const RingView& view() const { return *view_; }

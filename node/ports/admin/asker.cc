@@ -21,7 +21,7 @@ namespace {
 /// Owns the client through which the admin port reads records on one shard.
 struct ReaderTask final : ShardTask {
   explicit ReaderTask(const Parts& parts)
-      : requests(parts.shard.make_local_client("", parts.seed)) {}
+      : requests(parts.shard.make_background_client(parts.seed)) {}
 
   std::unique_ptr<service::LocalClient> requests;
 };

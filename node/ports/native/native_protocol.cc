@@ -67,7 +67,7 @@ void serve_if_allowed(const NativeProtocol::Parts& parts, const Bucket* bucket,
 }  // namespace
 
 NativeProtocol::NativeProtocol(const Parts& parts)
-    : parts_(parts), id_(parts_.service.add(*this)) {}
+    : parts_(parts), id_(parts_.service.add(*this, {.name = "native"})) {}
 
 void NativeProtocol::set_view(std::shared_ptr<const RingView> view) {
   if (view_ == nullptr || view_->epoch != view->epoch) {

@@ -43,7 +43,6 @@ class NativeProtocol final : public service::ClientProtocol {
                                           BytesView body) const override;
   void send(ConnectionId connection, std::uint64_t request_id, service::Answer&& answer) override;
   [[nodiscard]] ConnectionLoad* load(ConnectionId connection) override;
-  [[nodiscard]] std::string_view name() const override { return "native"; }
 
  private:
   [[nodiscard]] Bytes ring_reply(ConnectionId connection, const wire::RingRequest& request,

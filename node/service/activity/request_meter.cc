@@ -5,8 +5,8 @@
 
 namespace coterie::activity {
 
-void RequestMeter::add_protocol(std::string_view name) {
-  protocols_.push_back(name);
+void RequestMeter::add_protocol(Caller caller) {
+  protocols_.push_back(caller);
   make_room();
 }
 
@@ -38,8 +38,7 @@ RequestMeter::OfBucket* RequestMeter::find(BucketId id) {
 }
 
 void RequestMeter::count(const Timing& request, std::size_t protocol, Duration total, Instant now) {
-  // A protocol without a name carries the node's own requests, not those of clients.
-  if (protocols_[protocol].empty()) return;
+  if (protocols_[protocol].is_background) return;
   const BucketId bucket = request.subject.bucket;
   if (last_found_ == nullptr || last_found_->id != bucket) last_found_ = find(bucket);
   if (last_found_ == nullptr) return;
@@ -58,11 +57,11 @@ void RequestMeter::count(const Timing& request, std::size_t protocol, Duration t
 
 void RequestMeter::note_slow(const Timing& request, const SlowEnd& end, Instant now,
                              WallTime wall) {
-  if (find(request.subject.bucket) == nullptr || protocols_[end.protocol].empty()) return;
+  if (find(request.subject.bucket) == nullptr || protocols_[end.protocol].is_background) return;
   SlowRequest slow{.subject = request.subject,
                    .ended = wall,
                    .operation = request.operation,
-                   .protocol = protocols_[end.protocol],
+                   .protocol = protocols_[end.protocol].name,
                    .total = end.total,
                    .disk = request.parked};
   if (end.error != nullptr) slow.error = end.error->code;
@@ -88,7 +87,7 @@ Report RequestMeter::report(Instant now, WallTime wall) const {
     for (std::size_t i = 0; i < bucket.latencies.size(); ++i) {
       if (bucket.latencies[i].count() == 0) continue;
       out.series.push_back({.bucket = bucket.id,
-                            .protocol = protocols_[i / operation_names.size()],
+                            .protocol = protocols_[i / operation_names.size()].name,
                             .operation = static_cast<Operation>(i % operation_names.size()),
                             .latencies = bucket.latencies[i]});
     }

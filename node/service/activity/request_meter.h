@@ -20,6 +20,14 @@ namespace coterie::activity {
 /// Says where a client request is coordinated, relative to the shard that admitted it.
 enum class Route : std::uint8_t { here, other_shard, other_node };
 
+/// Describes whose requests a client protocol carries.
+struct Caller {
+  std::string_view name;  ///< a string literal that labels the requests in metrics and logs
+  /// True for the node's own work. Its requests are not measured, pass all rate limits, and keep
+  /// trying without a quorum.
+  bool is_background = false;
+};
+
 /// The data that a shard keeps to time one request in flight.
 struct Timing {
   Instant admitted;
@@ -78,9 +86,8 @@ class RequestMeter {
   RequestMeter(Log& log, Duration slow)
       : slow_(slow == Duration{0} ? Duration::max() : slow), slow_log_(log) {}
 
-  /// Registers a client protocol. Protocols are indexed from 0 in the order of registration. `name`
-  /// must be a string literal.
-  void add_protocol(std::string_view name);
+  /// Registers a client protocol. Protocols are indexed from 0 in the order of registration.
+  void add_protocol(Caller caller);
   void set_epoch(std::shared_ptr<const Epoch> epoch);
 
   /// Adds a finished request, which took `total`, to the statistics.
@@ -117,7 +124,7 @@ class RequestMeter {
 
   Duration slow_;
   std::shared_ptr<const Epoch> epoch_;
-  std::vector<std::string_view> protocols_;
+  std::vector<Caller> protocols_;
   std::vector<OfBucket> buckets_;  // the latencies of each bucket, sorted by bucket id
   OfBucket* last_found_ = nullptr;
   std::uint64_t coordinated_ = 0;

@@ -347,6 +347,28 @@ TEST_CASE("a change of a register is refused after its window, when its answer m
   CHECK(ShardWorld::error(owner.take(ShardWorld::client).at(0)) == ErrorCode::expired);
 }
 
+TEST_CASE("background work is not measured, and passes a rate limit") {
+  LocalWorld world;
+  EpochContents contents = world.epoch->contents();
+  contents.buckets[0].max_requests_per_second = 1;
+  world.epoch = std::make_shared<const Epoch>(*Epoch::make(std::move(contents)));
+  world.shard.set_view(world.view());
+  const auto served_of_five = [&world] {
+    int served = 0;
+    for (int i = 0; i < 5; ++i) {
+      world.read("a");
+      if (world.finish() == "absent") ++served;
+    }
+    return served;
+  };
+  auto other = std::exchange(world.local, world.shard.make_background_client(78));
+  CHECK(served_of_five() == 5);
+  CHECK(world.shard.status().requests.series.empty());
+  std::swap(world.local, other);
+  CHECK(served_of_five() == 2);
+  CHECK(world.shard.status().requests.series.at(0).protocol == "test");
+}
+
 TEST_CASE("a local client waits through a short outage, and refuses at once in a long one") {
   LocalWorld world(3);
   auto alone = std::make_shared<RingView>(*world.view());
