@@ -297,11 +297,17 @@ void RetryingClient::serve(std::uint64_t id, Pending& pending) {
       if (call.not_after_ms != 0)
         request.not_after_ms = std::min(request.not_after_ms, call.not_after_ms);
     }
-    return parts_.service.serve(from, request);
+    if (function_ == nullptr || function_->name != call.function)
+      function_ = &parts_.service.describe(request);
+    return parts_.service.serve(from, request, *function_);
   }
-  AnyRequest request = pending.plain->request();
-  if (auto* write = std::get_if<wire::Put>(&request)) name_attempt(*write, pending, patience);
-  std::visit([&](const auto& typed) { parts_.service.serve(from, typed); }, request);
+  const AnyRequest& request = pending.plain->request();
+  if (const auto* read = std::get_if<wire::Get>(&request)) return parts_.service.serve(from, *read);
+  if (const auto* page = std::get_if<wire::Scan>(&request))
+    return parts_.service.serve(from, *page);
+  wire::Put write = std::get<wire::Put>(request);
+  name_attempt(write, pending, patience);
+  parts_.service.serve(from, write);
 }
 
 /// Gives an attempt of a put its id and its window. The id is new, because a retry may go to any

@@ -123,6 +123,7 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   ProtocolId protocol_;
   Random put_names_;  // draws RequestId::high for each put; `low` counts its attempts
   std::uint64_t id_;
+  const registers::Function* function_ = nullptr;  // of the last call; the next is mostly the same
   std::shared_ptr<ChangeNumbers> shared_numbers_;
   std::unique_ptr<ChangeNumbers> own_numbers_;  // made at its first use
   // A follower refuses to read a key that is being changed, and the read is then repeated at the

@@ -116,36 +116,19 @@ ProtocolId Service::add(ClientProtocol& protocol, activity::Caller caller) {
   return ProtocolId{static_cast<std::uint8_t>(protocols_.size() - 1)};
 }
 
-Service::Incoming Service::from_here(const Call& call) const {
-  return {.call = call, .from = {.shard = options_.shard, .connection = call.connection}};
-}
-
-void Service::serve(const Call& call, const wire::Get& get) {
-  execute(from_here(call), get);
-}
-void Service::serve(const Call& call, const wire::Put& put) {
-  execute(from_here(call), put);
-}
-void Service::serve(const Call& call, const wire::Scan& scan) {
-  execute(from_here(call), scan);
-}
 void Service::serve(const Call& call, const wire::Apply& apply,
-                    const registers::Function* function) {
+                    const registers::Function& function) {
   if (needs_new_ranges(apply)) {
     if (auto known = check_shapes_known(*view_, options_.node); !known) {
       return refuse(call, known.error());
     }
   }
   if (!is_write(apply)) return execute(from_here(call), apply, function);
-  if (function == nullptr) function = &describe(apply);
   Bytes arguments;
   const Bucket* bucket = view_->epoch->bucket(apply.key.bucket);
   const auto bounded =
-      with_value_limit(apply, *function, parts_.roles, bucket, options_.value_bytes, arguments);
+      with_value_limit(apply, function, parts_.roles, bucket, options_.value_bytes, arguments);
   bounded ? execute(from_here(call), *bounded, function) : refuse(call, bounded.error());
-}
-void Service::refuse(const Call& call, const Error& error) {
-  refuse(from_here(call), error);
 }
 
 void Service::execute(const Incoming& in, const wire::Get& get) {
@@ -259,7 +242,7 @@ void Service::execute(const Incoming& in, const wire::Scan& scan) {
 }
 
 void Service::execute(const Incoming& in, const wire::Apply& apply,
-                      const registers::Function* function) {
+                      const registers::Function& function) {
   const ClampedClock::Hold hold(parts_.clock);
   const auto place =
       router_.find(apply.key, wire::Sloppy::bucket_default, {}, BucketKind::linearizable);
@@ -270,13 +253,12 @@ void Service::execute(const Incoming& in, const wire::Apply& apply,
   const auto client = admit(in, *place, apply);
   if (!client) return;
   if (!is_at_hand(in, *key)) return park(in, apply, *client, {{.key = *key}});
-  if (function == nullptr) function = &describe(apply);
   using Pacing = registers::Function::Pacing;
   // The steps of a transaction must not wait, because others wait for its locks.
-  if (function->pacing == Pacing::paced && waits_for_share(in, *place, apply, *client)) return;
+  if (function.pacing == Pacing::paced && waits_for_share(in, *place, apply, *client)) return;
   Evictions* evictions =
-      function->pacing == Pacing::unseen ? nullptr : admission_.evictions_of(*place->bucket);
-  if (evictions != nullptr && is_write(apply) && function->pacing == Pacing::paced) {
+      function.pacing == Pacing::unseen ? nullptr : admission_.evictions_of(*place->bucket);
+  if (evictions != nullptr && is_write(apply) && function.pacing == Pacing::paced) {
     const auto verdict =
         admission_.on_write(ticket_of(*client), *place->bucket, apply.key.partition_key);
     if (verdict == Admission::Verdict::wait) return delay(in, apply, *client);
@@ -293,8 +275,8 @@ void Service::execute(const Incoming& in, const wire::Apply& apply,
   if (park_for_pages(in, request, *key, apply)) return;
   ++counters_.applies;
   if (in.call.followers == Followers::none)
-    return parts_.coordinator.apply(request, *key, apply, *function, now());
-  auto call = parts_.coordinator.follower_call(request, *key, apply, *function, now());
+    return parts_.coordinator.apply(request, *key, apply, function, now());
+  auto call = parts_.coordinator.follower_call(request, *key, apply, function, now());
   if (!call) return fail(*client, call.error());
   call->request = client->value;
   parts_.read_as_follower({.call = *std::move(call),
@@ -334,8 +316,8 @@ bool Service::park_for_pages(const Incoming& in, const coordinator::Coordinator:
   return true;
 }
 
-void Service::execute(const Incoming& in, const OwnedRequest& owned) {
-  std::visit([&](const auto& request) { execute(in, request); }, owned.request());
+void Service::execute(const Incoming& in, const AnyRequest& request) {
+  std::visit([&](const auto& typed) { execute(in, typed); }, request);
 }
 
 bool Service::start_anew(ClientHandle handle, const AnyRequest& request, Instant deadline) {
@@ -366,7 +348,7 @@ bool Service::start_anew(ClientHandle handle, const AnyRequest& request, Instant
                     .from = client->from,
                     .client = handle,
                     .may_have_run = client->may_have_run};
-  std::visit([&](const auto& typed) { execute(in, typed); }, request);
+  execute(in, request);
   return true;
 }
 
@@ -585,7 +567,7 @@ ParkedFrames::Serve Service::resumption(const Incoming& in, const Request& reque
                 "the deadline passed while the record was read from disk; nothing was executed"});
     } else {
       in.client = client;
-      execute(in, owned);
+      execute(in, owned.request());
     }
     parts_.settle();
   };
@@ -600,7 +582,7 @@ void Service::on_passed(const PassedRequest& passed) {
                     .followers = passed.followers},
            .from = {.shard = passed.from, .client = passed.client, .connection = {}},
            .may_have_run = passed.may_have_run},
-          passed.request);
+          passed.request.request());
   parts_.settle();
 }
 

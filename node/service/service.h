@@ -147,14 +147,13 @@ class Service {
   [[nodiscard]] WallTime wall_now() const { return parts_.clock.wall_now(); }
   [[nodiscard]] coordinator::Now now() const;
 
-  void serve(const Call& call, const wire::Get& get);
-  void serve(const Call& call, const wire::Put& put);
-  void serve(const Call& call, const wire::Scan& scan);
-  /// If the caller has the result of describe(), `function` saves a second lookup.
-  void serve(const Call& call, const wire::Apply& apply,
-             const registers::Function* function = nullptr);
+  void serve(const Call& call, const wire::Get& get) { execute(from_here(call), get); }
+  void serve(const Call& call, const wire::Put& put) { execute(from_here(call), put); }
+  void serve(const Call& call, const wire::Scan& scan) { execute(from_here(call), scan); }
+  /// `function` comes from describe().
+  void serve(const Call& call, const wire::Apply& apply, const registers::Function& function);
   /// Replies with an error to a request that could not be parsed.
-  void refuse(const Call& call, const Error& error);
+  void refuse(const Call& call, const Error& error) { refuse(from_here(call), error); }
   /// Lets the shard report lost links and set its timer. Call this after serve(), unless the shard
   /// itself is handling the current event.
   void settle() const { parts_.settle(); }
@@ -250,14 +249,18 @@ class Service {
     bool has_share = false;  ///< true if the request has waited for its bucket's share
   };
 
-  [[nodiscard]] Incoming from_here(const Call& call) const;
+  [[nodiscard]] Incoming from_here(const Call& call) const {
+    return {.call = call, .from = {.shard = options_.shard, .connection = call.connection}};
+  }
   void execute(const Incoming& in, const wire::Get& get);
   void execute(const Incoming& in, const wire::Put& put);
   void execute(const Incoming& in, const wire::Scan& scan);
-  void execute(const Incoming& in, const wire::Apply& apply,
-               const registers::Function* function = nullptr);
-  /// Executes a request that had to wait for its records, or that another shard passed to this one.
-  void execute(const Incoming& in, const OwnedRequest& owned);
+  void execute(const Incoming& in, const wire::Apply& apply, const registers::Function& function);
+  void execute(const Incoming& in, const wire::Apply& apply) {
+    execute(in, apply, describe(apply));
+  }
+  /// Executes a request that has waited, has left another owner, or has come from another shard.
+  void execute(const Incoming& in, const AnyRequest& request);
 
   void relay(ClientHandle handle, const wire::FrameHeader& header, BytesView body);
 

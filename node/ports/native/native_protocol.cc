@@ -32,13 +32,9 @@ std::unexpected<Error> too_many_to_answer(std::size_t siblings) {
                   std::to_string(limits::siblings_a_frame));
 }
 
-/// Serves the request that a file store rule returned. Refuses nullopt.
-template <class Request>
-void serve_for_files(service::Service& service, const service::Service::Call& call,
-                     const std::optional<Request>& taken) {
-  if (taken) return service.serve(call, *taken);
-  service.refuse(call, {.code = ErrorCode::refused,
-                        .message = "this bucket holds files; change them through the S3 port"});
+Error files_refusal() {
+  return {.code = ErrorCode::refused,
+          .message = "this bucket holds files; change them through the S3 port"};
 }
 
 /// Serves a request that may write, unless only nodes may send it. `bucket` is null if it is
@@ -51,17 +47,19 @@ void serve_if_allowed(const NativeProtocol::Parts& parts, const Bucket* bucket,
   const bool has_rules = bucket != nullptr && bucket->holds_files() && is_client();
   if constexpr (std::is_same_v<Request, wire::Put>) {
     if (!has_rules) return parts.service.serve(call, request);
-    serve_for_files(parts.service, call, rules.put ? rules.put(request) : std::nullopt);
+    const auto taken = rules.put ? rules.put(request) : std::nullopt;
+    if (taken) return parts.service.serve(call, *taken);
   } else {
     const registers::Function& function = parts.service.describe(request);
     if (function.right == registers::Function::Right::node && is_client()) {
       return parts.service.refuse(
           call, {.code = ErrorCode::invalid_argument, .message = "only nodes call this function"});
     }
-    if (!has_rules) return parts.service.serve(call, request, &function);
-    serve_for_files(parts.service, call,
-                    rules.apply ? rules.apply(request, function) : std::nullopt);
+    if (!has_rules) return parts.service.serve(call, request, function);
+    const auto taken = rules.apply ? rules.apply(request, function) : std::nullopt;
+    if (taken) return parts.service.serve(call, *taken, parts.service.describe(*taken));
   }
+  parts.service.refuse(call, files_refusal());
 }
 
 }  // namespace
