@@ -9,7 +9,6 @@
 #include "base/spare_buffers.h"
 #include "node/coordinator/common/memory_gauge.h"
 #include "node/coordinator/reads/scan_range.h"
-#include "node/service/backup_range.h"
 #include "node/service/put_checks.h"
 #include "node/service/range_checks.h"
 #include "ring/bucket_kinds.h"

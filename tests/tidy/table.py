@@ -250,7 +250,7 @@ PURE_FOLDERS = ("ring/*", "gossip/*", "storage/records", "storage/merging", "sto
 PURE_FILES = ("node/eviction/division", "node/eviction/function", "node/eviction/pacer",
               "node/eviction/portions", "node/eviction/recency", "node/service/tenants/rate_grants",
               "node/service/tenants/share_ledger", "node/service/tenants/share_queue",
-              "node/service/tenants/write_shares", "node/service/retry_rules",
+              "node/service/retry_rules",
               "node/transfer/purge/purge_round", "node/shard/snapshots/quorum",
               "node/shard/snapshots/register_read", "node/shard/sizes/survey_sheet",
               "node/ports/http/message", "node/ports/http/text", "node/index/conditions",

@@ -9,10 +9,8 @@
 #include "base/log.h"
 #include "base/wire/messages_registers.h"
 #include "node/coordinator/common/waits.h"
-#include "node/service/activity/hot_keys.h"
 #include "node/service/activity/report.h"
-#include "node/service/activity/sibling_keys.h"
-#include "node/service/activity/slow_log.h"
+#include "node/service/activity/top_lists.h"
 #include "ring/epoch.h"
 
 namespace coterie::activity {

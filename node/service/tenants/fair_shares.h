@@ -11,7 +11,6 @@
 #include "node/service/tenants/held_back.h"
 #include "node/service/tenants/share_ledger.h"
 #include "node/service/tenants/share_queue.h"
-#include "node/service/tenants/write_shares.h"
 #include "ring/epoch.h"
 #include "storage/store.h"
 

@@ -8,7 +8,7 @@
 
 #include "base/wire/snapshot_limits.h"
 #include "node/coordinator/reads/backup_page.h"
-#include "node/service/backup_range.h"
+#include "node/service/range_checks.h"
 #include "node/shard/snapshots/register_read.h"
 
 namespace coterie::snapshots {

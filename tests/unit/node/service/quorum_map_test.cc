@@ -1,11 +1,10 @@
-#include "node/service/quorum_map.h"
-
 #include <doctest/doctest.h>
 
 #include <memory>
 #include <utility>
 #include <vector>
 
+#include "node/service/quorum_watch.h"
 #include "tests/unit/node/samples.h"
 
 namespace coterie::quorum_map_test {
