@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "base/error.h"
@@ -74,10 +75,9 @@ class Admission {
     Backlog backlog = Backlog::none;
     std::uint64_t not_after_ms = 0;  ///< as in wire::Apply, if this shard executes the request
     bool only_reads = false;
-    bool is_metered = false;  ///< true if the bucket's rate limit applies
-    /// The requests that this one counts as at the rate limit. If 0, only its bytes count, and the
-    /// limit does not refuse it.
-    double tokens = 1;
+    /// The tokens that the request takes from its bucket's rate limit, or nullopt if none applies.
+    /// If 0, only its bytes count, and the limit does not refuse it.
+    std::optional<double> tokens = {};
   };
   /// What an admitted request holds until finish().
   struct Ticket {
@@ -120,10 +120,10 @@ class Admission {
   [[nodiscard, gnu::always_inline]] Result<void> admit(const Request& request,
                                                        ConnectionLoad& connection, Instant now) {
     shares_.work_for(request.bucket.id);
-    if (request.is_metered && request.tokens == 0) {
+    if (request.tokens == 0.0) {
       rates_.charge(request.bucket.id, 0, request.bytes);
-    } else if (request.is_metered) {
-      if (auto goes = rates_.admit(request.bucket, request.tokens, request.bytes); !goes)
+    } else if (request.tokens) {
+      if (auto goes = rates_.admit(request.bucket, *request.tokens, request.bytes); !goes)
         return goes;
     }
     if (is_disk_behind(request)) return disk_refusal();

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 
 #include "base/bytes.h"
@@ -10,11 +11,33 @@
 #include "base/wire/messages_registers.h"
 #include "node/common/connection_load.h"
 #include "node/service/owned_messages.h"
+#include "node/service/request.h"
 
 namespace coterie::service {
 
 /// Identifies a client protocol. A protocol has the same id on every shard of a node.
 using ProtocolId = Id<struct ProtocolTag, std::uint8_t>;
+
+/// The origin, arrival time and deadline of a request.
+struct Call {
+  ProtocolId protocol;
+  ConnectionId connection;
+  std::uint64_t request_id = 0;
+  // The time allowed for the request, counted from its arrival. 0 stands for
+  // limits::request_deadline_default.
+  std::uint32_t deadline_ms = 0;
+  std::size_t bytes = 0;  // the size of the request, for the limits of admission control
+  Arrival arrived;
+  /// If a follower read fails with not_owner, the caller must repeat it with Followers::none.
+  Followers followers = Followers::none;
+  /// If true, a forwarded put fails with unknown_outcome as soon as its owner is silent, because
+  /// the caller can repeat it at another owner.
+  bool is_repeatable = false;
+  /// True if the request comes straight from a user, so that it counts towards rate limits.
+  bool is_metered = false;
+  /// True if a rate limit has admitted an earlier attempt or step. Only the bytes count then.
+  bool is_admitted = false;
+};
 
 /// One client protocol on one shard. It reads requests from its connections, hands them to the
 /// Service, and writes the answers.

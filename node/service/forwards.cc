@@ -80,8 +80,8 @@ void Forwards::pass_on(coordinator::ClientHandle client, service::AnyRequest mes
   const Duration left = deadline - now;
   const auto left_ms = std::chrono::duration_cast<std::chrono::milliseconds>(left).count();
   if (left_ms <= 0) {
-    parts_.failed(client, Error{.code = ErrorCode::expired, .message = "the deadline has passed"});
-    return;
+    return parts_.failed(client,
+                         {.code = ErrorCode::expired, .message = "the deadline has passed"});
   }
   forget_old();
   const auto* put = std::get_if<wire::Put>(&message);
@@ -89,17 +89,15 @@ void Forwards::pass_on(coordinator::ClientHandle client, service::AnyRequest mes
   const auto asked = puts_.find(request);
   if (asked != puts_.end()) {
     if (asked->second.is_lost) {
-      parts_.failed(client, Error{.code = ErrorCode::unknown_outcome,
-                                  .message = "the connection to the owner was lost"});
-      return;
+      return parts_.failed(client, {.code = ErrorCode::unknown_outcome,
+                                    .message = "the connection to the owner was lost"});
     }
     owners = {&asked->second.owner, 1};
   } else if (puts_.size() >= limits::request_ids_a_shard) {
-    parts_.failed(
-        client, Error{.code = ErrorCode::overloaded,
-                      .message = "this node already forwards too many writes; nothing was executed",
-                      .retry_after_ms = 100});
-    return;
+    return parts_.failed(
+        client, {.code = ErrorCode::overloaded,
+                 .message = "this node already forwards too many writes; nothing was executed",
+                 .retry_after_ms = 100});
   }
   const wire::Envelope envelope{.request_id = id,
                                 .deadline_ms = static_cast<std::uint32_t>(left_ms)};
@@ -168,8 +166,7 @@ bool Forwards::ask_another(std::uint64_t id, Pending& pending, ErrorCode refusal
   // The owner's refusal applies only to the latest attempt of the put. An earlier attempt may have
   // been executed, so forwarding the put to another owner could apply it twice.
   if (asked != puts_.end() && asked->second.tries > 1) return false;
-  const Duration left = pending.deadline - parts_.clock.now();
-  const auto left_ms = std::chrono::duration_cast<std::chrono::milliseconds>(left).count();
+  const auto left_ms = (pending.deadline - parts_.clock.now()) / std::chrono::milliseconds(1);
   while (may_another_take_it(refusal) && left_ms > 0 && !pending.others.empty()) {
     const auto owner = pending.others.back();
     pending.others.pop_back();
@@ -269,9 +266,8 @@ void Forwards::fail(std::uint64_t id, const char* why) {
   last_owner_ = pending.owner.node;
   parts_.timers.cancel(pending.timer);
   pending_.erase(found);
-  parts_.failed(pending.client, Error{.code = pending.may_change ? ErrorCode::unknown_outcome
-                                                                 : ErrorCode::unavailable,
-                                      .message = why});
+  const ErrorCode code = pending.may_change ? ErrorCode::unknown_outcome : ErrorCode::unavailable;
+  parts_.failed(pending.client, {.code = code, .message = why});
 }
 
 }  // namespace coterie

@@ -23,10 +23,6 @@ namespace coterie {
 /// forwarded a second time by that owner. Used by one thread.
 class Forwards {
  public:
-  /// Offers a request whose owner is silent or was lost. The callee returns true if it has sent the
-  /// request to another owner, executed it or ended it. The first owner's answer is then ignored.
-  using OnStuck =
-      std::function<bool(coordinator::ClientHandle, const service::AnyRequest&, Instant deadline)>;
   struct Parts {
     const Clock& clock;
     Timers& timers;
@@ -34,7 +30,9 @@ class Forwards {
     /// Receives the owner's answer, which may be a frame of any kind.
     std::function<void(coordinator::ClientHandle, const wire::FrameHeader&, BytesView body)> answer;
     std::function<void(coordinator::ClientHandle, const Error&)> failed;
-    OnStuck stuck;
+    /// Gets a request whose owner is silent or lost. Returns true if it has sent the request to
+    /// another owner, executed it or ended it. The first owner's answer is then ignored.
+    std::function<bool(coordinator::ClientHandle, const service::AnyRequest&, Instant until)> stuck;
     std::function<void()> settle;
   };
 
@@ -59,7 +57,7 @@ class Forwards {
   /// If the frame is the answer to a forwarded request, handles it and returns true.
   bool on_frame(const wire::FrameHeader& header, BytesView body);
   void on_peer_lost(const PeerLinks::Target& peer);
-  /// Offers the peer's requests to OnStuck.
+  /// Offers the peer's requests to Parts::stuck.
   void on_peer_silent(const PeerLinks::Target& peer);
   [[nodiscard]] std::uint64_t passed_on() const { return passed_on_; }
   /// Returns the owner that the most recently finished request was forwarded to. The answer and

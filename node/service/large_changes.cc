@@ -6,6 +6,7 @@
 #include "base/transaction_limits.h"
 #include "base/wire/stretched.h"
 #include "node/service/local_client_limits.h"
+#include "node/service/request.h"
 
 namespace coterie::service {
 namespace {
@@ -56,8 +57,7 @@ void LargeChanges::begin_next() {
     return refused(std::unexpected(too_many_large_changes()));
   }
   if (worker_ == nullptr) worker_ = parts_.make_worker();
-  const auto now_ms =
-      static_cast<std::uint64_t>(parts_.clock.wall_now().time_since_epoch().count());
+  const auto now_ms = ms_since_1970(parts_.clock.wall_now());
   registers::LargeChange::Options options = parts_.sizes;
   options.function = &parts_.function;
   options.home = first.call.partition_key;

@@ -1,7 +1,5 @@
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
 #include <functional>
 #include <vector>
 
@@ -9,7 +7,6 @@
 #include "node/common/ring_view.h"
 #include "node/coordinator/common/outbox.h"
 #include "node/service/client_protocol.h"
-#include "node/service/request.h"
 
 namespace coterie {
 
@@ -20,15 +17,10 @@ class ShardCalls;
 struct PassedRequest {
   ShardIndex from;
   coordinator::ClientHandle client;
-  service::ProtocolId protocol;
-  service::Arrival arrived;
-  // The next two fields are those of Service::Call.
-  std::uint32_t deadline_ms = 0;
-  std::size_t bytes = 0;
+  service::Call call;
   service::OwnedRequest request;
   /// True for a change that the first shard has already forwarded to an owner that did not answer.
   bool may_have_run = false;
-  service::Followers followers = service::Followers::none;
 };
 
 /// Passes messages between the threads of one node.

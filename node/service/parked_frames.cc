@@ -1,6 +1,8 @@
 #include "node/service/parked_frames.h"
 
 #include <algorithm>
+#include <memory>
+#include <utility>
 
 #include "storage/records/key.h"
 
@@ -8,14 +10,8 @@ namespace coterie {
 namespace {
 
 std::size_t part_of(ParkedFrames::Whose whose) {
-  switch (whose) {
-    case ParkedFrames::Whose::clients:
-      return limits::fetch_part_of_clients;
-    case ParkedFrames::Whose::background:
-      return limits::fetch_part_of_background;
-    default:
-      return 1;
-  }
+  if (whose == ParkedFrames::Whose::clients) return limits::fetch_part_of_clients;
+  return whose == ParkedFrames::Whose::background ? limits::fetch_part_of_background : 1;
 }
 
 /// Returns the bucket that a request reads for, and notes it in the first Wanted. A range names its

@@ -5,8 +5,6 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <memory>
-#include <utility>
 #include <vector>
 
 #include "base/bytes.h"

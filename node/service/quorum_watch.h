@@ -55,8 +55,6 @@ class QuorumWatch {
 
   /// Returns PeerLinks::lost_nodes(), which may be a moment old.
   [[nodiscard]] const std::vector<NodeId>& lost(Instant now) const;
-  /// Call lost() first. The result is valid until the current event has been handled.
-  [[nodiscard]] QuorumMap map() const { return {*view_, self_, lost_}; }
   /// Returns true if the request needs lost nodes. Call lost() first.
   [[nodiscard]] bool lacks_quorum(const AnyRequest& request) const;
   [[nodiscard]] Standing standing(Audience audience) const;
@@ -65,6 +63,7 @@ class QuorumWatch {
   [[nodiscard]] Result<void> check_read(const Bucket& bucket) const;
 
  private:
+  [[nodiscard]] QuorumMap map() const { return {*view_, self_, lost_}; }
   [[nodiscard]] bool serves(Audience audience, const std::vector<NodeId>& lost) const;
 
   NodeId self_;

@@ -8,6 +8,7 @@
 #include "base/wire/feature_bits.h"
 #include "base/wire/messages_registers.h"
 #include "node/common/ring_view.h"
+#include "node/service/request.h"
 #include "ring/epoch.h"
 #include "ring/transition/resize.h"
 #include "storage/records/key.h"
@@ -18,14 +19,13 @@ namespace coterie::service {
 [[nodiscard]] inline wire::ReplicaScan own_page_of(const wire::Scan& scan, const KeyRange& unread,
                                                    WallTime now) {
   const bool is_for_client = scan.backup.empty() && !scan.for_feed;
-  const auto now_ms = static_cast<std::uint64_t>(now.time_since_epoch().count());
   return {.scope = {.partition = scan.partition},
           .from = unread.from,
           .to = unread.to,
           .limit_records = scan.limit_records,
           .bucket = scan.bucket,
           .descends = scan.descends,
-          .dead_at_ms = is_for_client ? now_ms : 0,
+          .dead_at_ms = is_for_client ? ms_since_1970(now) : 0,
           .wants_outlines = scan.shape != wire::RangeShape::records && scan.session.empty(),
           .takes_reach = is_for_client};
 }

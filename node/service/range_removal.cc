@@ -3,15 +3,14 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
-#include <string>
 #include <utility>
-#include <vector>
 
 #include "base/session/floors.h"
 #include "base/wire/batch.h"
 #include "base/wire/exact_context.h"
 #include "base/wire/write_window.h"
 #include "node/coordinator/reads/scan_range.h"
+#include "node/service/request.h"
 
 namespace coterie::service {
 namespace {
@@ -62,10 +61,8 @@ class RangeRemoval : public std::enable_shared_from_this<RangeRemoval> {
  private:
   void on_page(const wire::ScanReply& page) {
     // After `not_after_ms`, the client may have given up and written these records again.
-    const auto now_ms = static_cast<std::uint64_t>(clock_.wall_now().time_since_epoch().count());
-    if (auto in_time = check_window(range_.not_after_ms, now_ms); !in_time) {
-      return stop(in_time.error());
-    }
+    const auto in_time = check_window(range_.not_after_ms, ms_since_1970(clock_.wall_now()));
+    if (!in_time) return stop(in_time.error());
     if (auto noted = note(page.receipt); !noted) return stop(noted.error());
     if (receipt_) delete_demand_ = demand_for_deletes(*session::decode_receipt(page.receipt));
     cursor_ = page.cursor;
@@ -170,8 +167,7 @@ class RangeRemoval : public std::enable_shared_from_this<RangeRemoval> {
 /// calls remove these first.
 void remove_from_register(LocalClient& requests, const Clock& clock, const wire::RemoveRange& range,
                           Instant until, LocalClient::Then<wire::RemoveRangeReply> then) {
-  const auto now_ms = static_cast<std::uint64_t>(clock.wall_now().time_since_epoch().count());
-  if (auto in_time = check_window(range.not_after_ms, now_ms); !in_time) {
+  if (auto in_time = check_window(range.not_after_ms, ms_since_1970(clock.wall_now())); !in_time) {
     return then(std::unexpected(in_time.error()));
   }
   auto on_reply = [&requests, &clock, until, bucket = range.bucket, last_ms = range.not_after_ms,
@@ -204,8 +200,9 @@ void remove_from_register(LocalClient& requests, const Clock& clock, const wire:
                  std::move(on_reply));
 }
 
-}  // namespace
-
+/// Returns the R of a range delete. By default it is the higher of the bucket's R and the delete's
+/// W, so that the delete finds each record that fewer than W owners have deleted. If W is `local`,
+/// R is `local` too, so that the delete does not wait for other sites.
 wire::Quorum removal_read_quorum(const wire::RemoveRange& range, const Bucket& bucket,
                                  std::uint32_t copies) {
   if (range.r != wire::Quorum()) return range.r;
@@ -219,10 +216,11 @@ wire::Quorum removal_read_quorum(const wire::RemoveRange& range, const Bucket& b
   return w > bucket.r ? wire::Quorum{static_cast<std::uint8_t>(w)} : wire::Quorum();
 }
 
-void remove_range(LocalClient& requests, const Clock& clock, const RemovedFrom& from,
-                  wire::RemoveRange range, Instant until,
+}  // namespace
+
+void remove_range(LocalClient& requests, const Clock& clock, const Bucket& bucket,
+                  std::uint32_t copies, wire::RemoveRange range, Instant until,
                   LocalClient::Then<wire::RemoveRangeReply> then) {
-  const Bucket& bucket = from.bucket;
   if (bucket.is_linearizable()) {
     // One partition key may hold many Redis keys, and a range may cover only a part of one.
     if (bucket.has_database_settings() && !range.is_raw) {
@@ -232,7 +230,7 @@ void remove_range(LocalClient& requests, const Clock& clock, const RemovedFrom& 
     }
     return remove_from_register(requests, clock, range, until, std::move(then));
   }
-  range.r = removal_read_quorum(range, bucket, from.copies);
+  range.r = removal_read_quorum(range, bucket, copies);
   std::make_shared<RangeRemoval>(requests, clock, bucket, range, until, std::move(then))
       ->read_page();
 }

@@ -42,15 +42,13 @@ bool runs_only_once(const AnyRequest& request) {
   return !change || !merging::is_repeatable(*change);
 }
 
-Error no_room_for(const Bytes& what) {
-  return {.code = ErrorCode::overloaded, .message = "this node has too many " + what};
+bool holds_files(const Epoch& epoch, BucketId id) {
+  const Bucket* bucket = epoch.bucket(id);
+  return bucket != nullptr && bucket->holds_files();
 }
 
-template <class Reply>
-Result<AnyReply> decode_reply(BytesView body) {
-  auto reply = wire::decode<Reply>(body);
-  if (!reply) return std::unexpected(reply.error());
-  return *std::move(reply);
+Error no_room_for(const Bytes& what) {
+  return {.code = ErrorCode::overloaded, .message = "this node has too many " + what};
 }
 
 Error decode_error(BytesView body) {
@@ -146,10 +144,6 @@ void RetryingClient::take_number(Pending& pending) {
   takes_from(*own_numbers_);
 }
 
-bool RetryingClient::is_lost(NodeId node) const {
-  return std::ranges::binary_search(parts_.service.quorums().lost(parts_.clock.now()), node);
-}
-
 /// A user can go to another node. Background work keeps trying.
 bool RetryingClient::is_hopeless(const Pending& pending) const {
   if (is_background_ || pending.call.is_patient ||
@@ -160,18 +154,16 @@ bool RetryingClient::is_hopeless(const Pending& pending) const {
                                                              : wire::Apply{.key = key});
 }
 
-void RetryingClient::refuse(std::uint64_t id) {
-  finish(id,
-         fail(pending_.find(id)->may_have_run ? ErrorCode::unknown_outcome : ErrorCode::unavailable,
-              std::string(no_quorum_words) +
-                  " owners of the key for a quorum; see: cluster-admin status"));
-}
-
 void RetryingClient::try_once(std::uint64_t id) {
   Pending& pending = *pending_.find(id);
   if (is_hopeless(pending)) {
     parts_.service.count_failure();
-    pending.pause = parts_.timers.start(limits::local_refusal_pause, [this, id] { refuse(id); });
+    pending.pause = parts_.timers.start(limits::local_refusal_pause, [this, id] {
+      finish(id, fail(pending_.find(id)->may_have_run ? ErrorCode::unknown_outcome
+                                                      : ErrorCode::unavailable,
+                      std::string(no_quorum_words) +
+                          " owners of the key for a quorum; see: cluster-admin status"));
+    });
     return;
   }
   ++pending.tries;
@@ -248,8 +240,7 @@ void RetryingClient::end_turn(Pending& pending, bool was_light) {
 }
 
 Duration RetryingClient::time_left(const Call& call) const {
-  const auto now_ms =
-      static_cast<std::uint64_t>(parts_.service.wall_now().time_since_epoch().count());
+  const std::uint64_t now_ms = ms_since_1970(parts_.service.wall_now());
   const std::uint64_t left_ms = call.not_after_ms - std::min(call.not_after_ms, now_ms);
   return std::chrono::milliseconds(std::min<std::uint64_t>(left_ms, UINT32_MAX));
 }
@@ -271,7 +262,7 @@ void RetryingClient::serve(std::uint64_t id, Pending& pending) {
   if (call.not_after_ms != 0) patience = std::clamp(time_left(call), Duration(1), patience);
   // Each request gets its own connection id, so that the service's limits for one connection do not
   // apply. The callers have their own limits.
-  const Service::Call from{
+  const service::Call from{
       .protocol = protocol_,
       .connection = ConnectionId{id},
       .request_id = id,
@@ -316,7 +307,7 @@ void RetryingClient::name_attempt(wire::Put& put, Pending& pending, Duration pat
   put.id.low = pending.tries;
   WriteWindow& window = pending.window;
   // A block of a file never changes, and the sweep erases one that arrives after its file is gone.
-  if (parts_.service.holds_files(put.key.bucket)) return;
+  if (holds_files(parts_.service.epoch(), put.key.bucket)) return;
   put.repeats_after_ms = window.abandoned_ms();
   put.not_after_ms = window.open(
       parts_.clock.now(), parts_.service.wall_now(),
@@ -380,8 +371,8 @@ void RetryingClient::on_error(std::uint64_t id, Error error) {
        .only_reads = call.only_reads,
        .runs_once = pending.runs_once,
        .asked_follower = pending.followers != Followers::none,
-       .is_for_block = pending.plain && parts_.service.holds_files(bucket_of(pending)),
-       .is_bucket_deleted = parts_.service.was_deleted(bucket_of(pending)),
+       .is_for_block = pending.plain && holds_files(parts_.service.epoch(), bucket_of(pending)),
+       .is_bucket_deleted = parts_.service.epoch().was_deleted(bucket_of(pending)),
        .may_need_lost_nodes = is_floored && !parts_.service.quorums().lost(now).empty()});
   if (next.when == NextAttempt::When::never) return finish(id, std::unexpected(std::move(error)));
   if (next.when == NextAttempt::When::now_at_coordinator) {
@@ -417,32 +408,16 @@ ConnectionLoad* RetryingClient::load(ConnectionId connection) {
   return pending == nullptr ? nullptr : &pending->load;
 }
 
-Result<Answer> RetryingClient::to_answer(const wire::GetReply& reply) const {
-  return Answer::copy_of(reply);
-}
-Result<Answer> RetryingClient::to_answer(const wire::PutReply& reply) const {
-  return Answer::copy_of(reply);
-}
-Result<Answer> RetryingClient::to_answer(const wire::ScanReply& reply) const {
-  return Answer::copy_of(reply);
-}
-Result<Answer> RetryingClient::to_answer(const wire::ApplyReply& reply) const {
-  return Answer::copy_of(reply);
-}
-Answer RetryingClient::to_answer(const Error& error) const {
-  return Answer::copy_of(std::unexpected(error));
-}
-
 Answer RetryingClient::translate(const wire::FrameHeader& header, BytesView body) const {
   switch (header.kind) {
     case wire::Kind::get_reply:
-      return Answer::copy_of(decode_reply<wire::GetReply>(body));
+      return Answer::copy_of(wire::decode<wire::GetReply>(body));
     case wire::Kind::put_reply:
-      return Answer::copy_of(decode_reply<wire::PutReply>(body));
+      return Answer::copy_of(wire::decode<wire::PutReply>(body));
     case wire::Kind::scan_reply:
-      return Answer::copy_of(decode_reply<wire::ScanReply>(body));
+      return Answer::copy_of(wire::decode<wire::ScanReply>(body));
     case wire::Kind::apply_reply:
-      return Answer::copy_of(decode_reply<wire::ApplyReply>(body));
+      return Answer::copy_of(wire::decode<wire::ApplyReply>(body));
     default:
       return to_answer(decode_error(body));
   }

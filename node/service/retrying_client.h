@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <memory>
@@ -51,13 +52,25 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   [[nodiscard]] Standing standing(Audience audience) const override {
     return parts_.service.quorums().standing(audience);
   }
-  [[nodiscard]] bool is_lost(NodeId node) const override;
+  [[nodiscard]] bool is_lost(NodeId node) const override {
+    return std::ranges::binary_search(parts_.service.quorums().lost(parts_.clock.now()), node);
+  }
 
-  [[nodiscard]] Result<Answer> to_answer(const wire::GetReply& reply) const override;
-  [[nodiscard]] Result<Answer> to_answer(const wire::PutReply& reply) const override;
-  [[nodiscard]] Result<Answer> to_answer(const wire::ScanReply& reply) const override;
-  [[nodiscard]] Result<Answer> to_answer(const wire::ApplyReply& reply) const override;
-  [[nodiscard]] Answer to_answer(const Error& error) const override;
+  [[nodiscard]] Result<Answer> to_answer(const wire::GetReply& reply) const override {
+    return Answer::copy_of(reply);
+  }
+  [[nodiscard]] Result<Answer> to_answer(const wire::PutReply& reply) const override {
+    return Answer::copy_of(reply);
+  }
+  [[nodiscard]] Result<Answer> to_answer(const wire::ScanReply& reply) const override {
+    return Answer::copy_of(reply);
+  }
+  [[nodiscard]] Result<Answer> to_answer(const wire::ApplyReply& reply) const override {
+    return Answer::copy_of(reply);
+  }
+  [[nodiscard]] Answer to_answer(const Error& error) const override {
+    return Answer::copy_of(std::unexpected(error));
+  }
   [[nodiscard]] Answer translate(const wire::FrameHeader& header, BytesView body) const override;
   void send(ConnectionId connection, std::uint64_t request_id, Answer&& answer) override;
   [[nodiscard]] ConnectionLoad* load(ConnectionId connection) override;
@@ -73,7 +86,7 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
     bool has_turn = false;
     Instant overloaded_until = {};          // the value of overloaded_until_ when its turn began
     Duration excused{};                     // the waiting time that does not count as retry time
-    Followers followers = Followers::none;  // as in Service::Call, for the current attempt
+    Followers followers = Followers::none;  // as in service::Call, for the current attempt
     TimerId pause;
     ConnectionLoad load;
   };
@@ -97,7 +110,6 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   [[nodiscard]] OwnedRequest with_new_id(wire::Put put);
   void take_number(Pending& pending);
   [[nodiscard]] bool is_hopeless(const Pending& pending) const;
-  void refuse(std::uint64_t id);
   void try_once(std::uint64_t id);
   void try_after_pause(std::uint64_t id);
   /// Decides whether the retries of a failed read must take turns.

@@ -1,5 +1,6 @@
 #include "node/service/router.h"
 
+#include <cstdint>
 #include <variant>
 
 #include "base/wire/error_texts.h"
@@ -44,13 +45,6 @@ Result<Router::Place> Router::find(const wire::Key& key, wire::Sloppy sloppy, Co
                .asked = {.partition = epoch.partition(token),
                          .is_sloppy = bucket->sloppy && sloppy != wire::Sloppy::no && !counts_sites,
                          .is_local = is_local && !counted.is_for_feed}};
-}
-
-Result<void> Router::check_not_begun(RequestId put, const coordinator::Now& now) {
-  if (!parts_.coordinator.remembers(put, now)) return {};
-  return fail(ErrorCode::unknown_outcome,
-              "this node began the write, but does not own the key any more; read the key to see "
-              "the result");
 }
 
 template <class Request>

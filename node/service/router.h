@@ -1,6 +1,5 @@
 #pragma once
 
-#include <cstdint>
 #include <memory>
 #include <type_traits>
 #include <utility>
@@ -26,7 +25,7 @@ class Router {
     Placements& placements;
     Forwards& forwards;
     const QuorumWatch& quorums;
-    coordinator::Coordinator& coordinator;
+    const coordinator::Coordinator& coordinator;
   };
   /// The bucket, token and partition of a request.
   struct Place {
@@ -68,8 +67,6 @@ class Router {
   /// for the way there.
   template <class Request>
   [[nodiscard]] Result<void> prepare_forward(Place& place, Request& request);
-  /// Refuses a put that this node has begun to coordinate, and therefore must not forward.
-  [[nodiscard]] Result<void> check_not_begun(RequestId put, const coordinator::Now& now);
   /// Returns true if a request may leave a silent owner, and another owner is likely to answer.
   [[nodiscard]] bool may_leave_owner(const AnyRequest& request, PartitionId partition);
 

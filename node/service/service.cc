@@ -36,7 +36,7 @@ Error in_doubt(Error error) {
   return error;
 }
 
-Instant deadline_of(const Service::Call& call) {
+Instant deadline_of(const Call& call) {
   const Duration asked = std::chrono::milliseconds(call.deadline_ms);
   const Duration left = call.deadline_ms == 0
                             ? Duration(limits::request_deadline_default)
@@ -51,32 +51,24 @@ Result<Bytes> stored_key(Token token, const wire::Key& key) {
                      .sort_key = key.sort_key});
 }
 
-bool is_reading(activity::Operation operation) {
-  return operation != activity::Operation::put && operation != activity::Operation::change;
-}
-
 /// A session never reads from fallbacks, because horizons do not cover the writes in their hints.
 wire::Sloppy sloppy_of(const auto& read) {
   return read.session.empty() ? read.sloppy : wire::Sloppy::no;
 }
 
-/// Backups and restores are the operator's work, so no tenant's rate limit applies to them.
+/// Returns Admission::Request::tokens. Backups and restores are the operator's work, so no tenant's
+/// rate limit applies to them.
 template <class Request>
-bool is_for_backups(const Request& request, const Bucket& bucket) {
+std::optional<double> rate_tokens(const Call& call, const Request& request, const Bucket& bucket,
+                                  const Epoch& epoch) {
+  if (!call.is_metered || bucket.is_staging()) return std::nullopt;
+  double tokens = 1;
   if constexpr (std::is_same_v<Request, wire::Scan>) {
-    if (!request.backup.empty()) return true;
+    if (!request.backup.empty()) return std::nullopt;
+    // A listing of a bucket scans every partition, so all these scans together take one token.
+    if (request.partition_key.empty()) tokens /= epoch.partitions();
   }
-  return bucket.is_staging();
-}
-
-/// Returns the number of tokens that a request takes from a rate limit when it arrives. A listing
-/// of a bucket scans every partition, so all these scans together take one token.
-template <class Request>
-double metered_requests(const Request& request, const Epoch& epoch) {
-  if constexpr (std::is_same_v<Request, wire::Scan>) {
-    if (request.partition_key.empty()) return 1.0 / epoch.partitions();
-  }
-  return 1;
+  return call.is_admitted ? 0 : tokens;
 }
 
 }  // namespace
@@ -84,15 +76,7 @@ double metered_requests(const Request& request, const Epoch& epoch) {
 Service::Service(const Parts& parts, const Options& options)
     : parts_(parts),
       options_(options),
-      admission_({parts.clock,
-                  parts.own_clock,
-                  parts.timers,
-                  parts.turns,
-                  parts.shard_calls,
-                  {options.node, options.shard},
-                  options.memory,
-                  parts.check_room},
-                 options.admission),
+      admission_(parts.admission, options.admission),
       forwards_({.clock = parts.clock,
                  .timers = parts.timers,
                  .links = parts.links,
@@ -124,7 +108,7 @@ void Service::serve(const Call& call, const wire::Apply& apply,
   }
   if (!is_write(apply)) return execute(from_here(call), apply, function);
   Bytes arguments;
-  const Bucket* bucket = view_->epoch->bucket(apply.key.bucket);
+  const Bucket* bucket = epoch().bucket(apply.key.bucket);
   const auto bounded =
       with_value_limit(apply, function, parts_.roles, bucket, options_.value_bytes, arguments);
   bounded ? execute(from_here(call), *bounded, function) : refuse(call, bounded.error());
@@ -194,14 +178,14 @@ void Service::execute(const Incoming& in, const wire::Scan& scan) {
   if (auto goes = admission_.on_arrival(policy()); !goes) return refuse(in, goes.error());
   // A scan without a partition key reads a whole partition, and works in a bucket of any kind. A
   // scan with a partition key is refused in a linearizable bucket.
-  const Bucket* bucket = scan.partition_key.empty() ? view_->epoch->bucket(scan.bucket) : nullptr;
+  const Bucket* bucket = scan.partition_key.empty() ? epoch().bucket(scan.bucket) : nullptr;
   auto place =
       router_.find(key_of(scan), sloppy_of(scan),
                    {.asked = scan.backup.empty() ? scan.r : wire::Quorum{wire::Quorum::all},
                     .is_for_feed = scan.for_feed},
                    bucket != nullptr ? bucket->kind : BucketKind::eventual);
   if (!place) return refuse(in, place.error());
-  const std::uint32_t partitions = view_->epoch->partitions();
+  const std::uint32_t partitions = epoch().partitions();
   if (scan.partition_key.empty()) place->asked.partition = scan.partition;
   if (place->asked.partition.value >= partitions) {
     return refuse(in, {.code = ErrorCode::invalid_argument,
@@ -216,7 +200,7 @@ void Service::execute(const Incoming& in, const wire::Scan& scan) {
   wire::Scan placed = scan;
   placed.partition = place->asked.partition;
   const auto range = scan.backup.empty() ? coordinator::scan_range(placed, place->token, partitions)
-                                         : backup_range(placed, *view_->epoch);
+                                         : backup_range(placed, epoch());
   if (!range) return refuse(in, range.error());
   const auto client = admit(in, *place, scan);
   if (!client) return;
@@ -228,16 +212,15 @@ void Service::execute(const Incoming& in, const wire::Scan& scan) {
   if (waits_for_share(in, *place, scan, *client)) return;
   ++counters_.scans;
   if (!scan.backup.empty()) {
-    place->bucket = &bucket_with_highest_r(*view_->epoch, placed.partition);
-    if (has_site_quorums(view_->epoch->buckets())) placed.r = {wire::Quorum::each};
+    place->bucket = &bucket_with_highest_r(epoch(), placed.partition);
+    if (has_site_quorums(epoch().buckets())) placed.r = {wire::Quorum::each};
   }
-  parts_.coordinator.scan(
-      {.client = *client,
-       .deadline = deadline_of(in.call),
-       .bucket = *place->bucket,
-       .placement = parts_.placements.of(place->asked),
-       .hides_other_buckets = view_->epoch->bucket(system_bucket_name) != nullptr},
-      *range, placed, now());
+  parts_.coordinator.scan({.client = *client,
+                           .deadline = deadline_of(in.call),
+                           .bucket = *place->bucket,
+                           .placement = parts_.placements.of(place->asked),
+                           .hides_other_buckets = epoch().bucket(system_bucket_name) != nullptr},
+                          *range, placed, now());
 }
 
 void Service::execute(const Incoming& in, const wire::Apply& apply,
@@ -268,8 +251,8 @@ void Service::execute(const Incoming& in, const wire::Apply& apply,
       .deadline = deadline_of(in.call),
       .bucket = *place->bucket,
       .placement = placement,
-      .has_transactions = view_->epoch->contents().has_transactions,
-      .has_large_changes = view_->epoch->contents().has_large_changes,
+      .has_transactions = epoch().contents().has_transactions,
+      .has_large_changes = epoch().contents().has_large_changes,
       .uses = evictions};
   if (park_for_pages(in, request, *key, apply)) return;
   ++counters_.applies;
@@ -332,21 +315,16 @@ bool Service::start_anew(ClientHandle handle, const AnyRequest& request, Instant
     return false;
   if (std::holds_alternative<wire::Put>(request)) {
     // Only the client can repeat a put safely, so the put ends here.
-    if (!client->is_repeatable) return false;
+    if (!client->call.is_repeatable) return false;
     fail(handle, {.code = ErrorCode::unknown_outcome, .message = "the owner does not answer"});
     return true;
   }
   ++client->moves;
   client->may_have_run = std::visit([](const auto& typed) { return is_write(typed); }, request);
-  const Incoming in{.call = {.protocol = client->protocol,
-                             .connection = client->from.connection,
-                             .request_id = client->request_id,
-                             .deadline_ms = static_cast<std::uint32_t>(left.count()),
-                             .bytes = client->ticket.bytes,
-                             .arrived = {.earliest = now, .latest = now}},
-                    .from = client->from,
-                    .client = handle,
-                    .may_have_run = client->may_have_run};
+  Incoming in{client->call, client->from, handle, client->may_have_run};
+  in.call.deadline_ms = static_cast<std::uint32_t>(left.count());
+  in.call.arrived = {.earliest = now, .latest = now};
+  in.call.followers = Followers::none;
   execute(in, request);
   return true;
 }
@@ -360,7 +338,7 @@ void Service::relay(ClientHandle handle, const wire::FrameHeader& header, BytesV
       return fail(handle, wire::to_error(*error));
     }
   }
-  Answer answer = protocol_of(*client).translate(header, body);
+  Answer answer = protocol_of(client->call).translate(header, body);
   if (client->ticket.is_metered && header.kind == wire::Kind::scan_reply) {
     const auto page = wire::decode<wire::ScanReply>(body);
     answer.has_records = page && has_records(*page);
@@ -372,7 +350,7 @@ template <class Request>
 bool Service::is_ours(const Incoming& in, const Place& place, const Request& request) {
   if constexpr (requires { request.session; }) {
     if (!request.session.empty()) {
-      if (auto own = session::check_cluster(request.session, view_->epoch->cluster()); !own) {
+      if (auto own = session::check_cluster(request.session, epoch().cluster()); !own) {
         refuse(in, own.error());
         return false;
       }
@@ -392,8 +370,11 @@ bool Service::is_ours(const Incoming& in, const Place& place, const Request& req
 template <class Request>
 void Service::forward(const Incoming& in, Place place, Request request) {
   if constexpr (std::is_same_v<Request, wire::Put>) {
-    if (auto fine = router_.check_not_begun(request.id, now()); !fine)
-      return refuse(in, fine.error());
+    if (parts_.coordinator.remembers(request.id, now())) {
+      return refuse(in, {.code = ErrorCode::unknown_outcome,
+                         .message = "this node began the write, but does not own the key any more; "
+                                    "read the key to see the result"});
+    }
   }
   if (auto fine = router_.prepare_forward(place, request); !fine) return refuse(in, fine.error());
   const auto client = admit(in, place, request, activity::Route::other_node);
@@ -413,16 +394,10 @@ void Service::pass_to(ShardIndex shard, const Incoming& in, const Place& place,
   const auto client = admit(in, place, request, activity::Route::other_shard);
   if (!client) return;
   ++counters_.passed_between_shards;
-  const bool passed = parts_.mesh.pass_on(shard, {.from = options_.shard,
-                                                  .client = *client,
-                                                  .protocol = in.call.protocol,
-                                                  .arrived = in.call.arrived,
-                                                  .deadline_ms = in.call.deadline_ms,
-                                                  .bytes = in.call.bytes,
-                                                  .request = OwnedRequest(request),
-                                                  .may_have_run = in.may_have_run,
-                                                  .followers = in.call.followers});
-  if (!passed) {
+  PassedRequest passed{options_.shard, *client, in.call, OwnedRequest(request), in.may_have_run};
+  // Only this shard charges the rate limit, and only its client can repeat the request.
+  passed.call.is_metered = passed.call.is_repeatable = false;
+  if (!parts_.mesh.pass_on(shard, std::move(passed))) {
     return fail(*client, {.code = ErrorCode::overloaded,
                           .message = "the queue of the shard that owns the key is full",
                           .retry_after_ms = 10});
@@ -450,46 +425,37 @@ std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Pl
     // The window of a put is checked against its timestamp, in node/replica/mint.cc.
     if constexpr (std::is_same_v<Request, wire::Apply>) asked.not_after_ms = request.not_after_ms;
   }
-  if (in.client) {
-    if (auto goes = admission_.admit_again(asked, now); !goes) {
-      fail(*in.client, goes.error());
-      return std::nullopt;
-    }
-    clients_.find(in.client->value)->timing.route = route;
-    return in.client;
-  }
-  if (place.bucket->has_max_rate() && in.call.is_metered &&
-      !is_for_backups(request, *place.bucket)) {
-    asked.is_metered = true;
-    asked.tokens = in.call.is_admitted ? 0 : metered_requests(request, *view_->epoch);
-  }
+  if (place.bucket->has_max_rate())
+    asked.tokens = rate_tokens(in.call, request, *place.bucket, epoch());
   // A dummy connection, used if the client is connected to another shard. That shard counts the
   // request against the real connection's limits.
   ConnectionLoad elsewhere;
   const bool is_here = in.from.shard == options_.shard;
-  auto* load = is_here ? protocols_[in.call.protocol.value]->load(in.call.connection) : nullptr;
-  if (auto goes = admission_.admit(asked, load != nullptr ? *load : elsewhere, now); !goes) {
+  auto* load = is_here ? protocol_of(in.call).load(in.call.connection) : nullptr;
+  const auto goes = in.client ? admission_.admit_again(asked, now)
+                              : admission_.admit(asked, load != nullptr ? *load : elsewhere, now);
+  if (!goes) {
     refuse(in, goes.error());
     return std::nullopt;
+  }
+  if (in.client) {
+    clients_.find(in.client->value)->timing.route = route;
+    return in.client;
   }
   parts_.coordinator.set_under_pressure(admission_.is_under_pressure(now));
   // Admission counts every request in the slab against this limit, so a slot is free.
   const std::uint64_t id = clients_.take(options_.admission.requests_a_shard).value();
   Client& client = *clients_.find(id);
   client.from = in.from;
-  client.protocol = in.call.protocol;
-  client.request_id = in.call.request_id;
+  client.call = in.call;
   client.ticket = {
-      .bucket = place.bucket->id, .is_metered = asked.is_metered, .bytes = asked.bytes};
-  client.arrived = in.call.arrived.latest;
+      .bucket = place.bucket->id, .is_metered = asked.tokens.has_value(), .bytes = asked.bytes};
   client.latency = nullptr;
   if (is_here && std::is_same_v<Request, wire::Get>) client.latency = &counters_.get_latency;
   if (is_here && std::is_same_v<Request, wire::Put>) client.latency = &counters_.put_latency;
   client.patience = {};
   client.moves = 0;
   client.may_have_run = in.may_have_run;
-  client.followers = in.call.followers;
-  client.is_repeatable = in.call.is_repeatable;
   client.timing.begin(request, route, now);
   // Any owner serves a follower read, and a request to an eventual bucket. But a node that is no
   // owner forwards them to the first one, unless the read names further registers.
@@ -498,10 +464,6 @@ std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Pl
   client.timing.subject.token = place.token;
   client.timing.subject.partition = place.asked.partition;
   return ClientHandle{id};
-}
-
-bool Service::is_at_hand(const Incoming& in, BytesView key) const {
-  return in.client.has_value() || parts_.store.is_at_hand(Space::records, key);
 }
 
 /// Parks an admitted request until another thread has read its records from disk, then restarts the
@@ -556,7 +518,7 @@ ParkedFrames::Serve Service::resumption(const Incoming& in, const Request& reque
     activity::Timing& timing = clients_.find(client.value)->timing;
     timing.parked = parts_.clock.now() - timing.admitted;
     const bool is_here = in.from.shard == options_.shard;
-    if (is_here && protocols_[in.call.protocol.value]->load(in.call.connection) == nullptr) {
+    if (is_here && protocol_of(in.call).load(in.call.connection) == nullptr) {
       fail(client, {.code = ErrorCode::closed, .message = "the client has disconnected"});
     } else if (!is_in_time) {
       ++counters_.expired;
@@ -573,15 +535,10 @@ ParkedFrames::Serve Service::resumption(const Incoming& in, const Request& reque
 }
 
 void Service::on_passed(const PassedRequest& passed) {
-  execute({.call = {.protocol = passed.protocol,
-                    .connection = {},
-                    .deadline_ms = passed.deadline_ms,
-                    .bytes = passed.bytes,
-                    .arrived = passed.arrived,
-                    .followers = passed.followers},
-           .from = {.shard = passed.from, .client = passed.client, .connection = {}},
-           .may_have_run = passed.may_have_run},
-          passed.request.request());
+  const Incoming in{.call = passed.call,
+                    .from = {passed.from, passed.client},
+                    .may_have_run = passed.may_have_run};
+  execute(in, passed.request.request());
   parts_.settle();
 }
 
@@ -592,29 +549,29 @@ void Service::on_passed_answer(ClientHandle client, Answer answer) {
 
 void Service::fail(ClientHandle client, const Error& error) {
   const Client* found = clients_.find(client.value);
-  const bool is_dismissed =
-      found != nullptr && found->followers != Followers::none && error.code == ErrorCode::not_owner;
+  const bool is_dismissed = found != nullptr && found->call.followers != Followers::none &&
+                            error.code == ErrorCode::not_owner;
   if (!is_dismissed) ++counters_.failed;
   if (found == nullptr) return;
   const Error told = found->may_have_run ? in_doubt(error) : error;
-  send(client, *found, protocol_of(*found).to_answer(told),
+  send(client, *found, protocol_of(found->call).to_answer(told),
        {.error = &told, .is_dismissed = is_dismissed});
 }
 
 void Service::refuse(const Incoming& in, const Error& error) {
   if (in.client) return fail(*in.client, error);
   if (error.reason != ErrorReason::rate_limited) ++counters_.failed;
-  auto& protocol = *protocols_[in.call.protocol.value];
+  auto& protocol = protocol_of(in.call);
   Answer answer = protocol.to_answer(in.may_have_run ? in_doubt(error) : error);
   if (in.from.shard == options_.shard) {
-    protocol.send(in.from.connection, in.call.request_id, std::move(answer));
+    protocol.send(in.call.connection, in.call.request_id, std::move(answer));
   } else {
     parts_.mesh.answer(in.from.shard, in.from.client, std::move(answer));
   }
 }
 
 void Service::send(ClientHandle handle, const Client& client, Answer&& answer, Ending ending) {
-  const bool is_read = ending.error == nullptr && is_reading(client.timing.operation);
+  const bool is_read = ending.error == nullptr && !client.timing.is_write();
   if (!admission_.may_answer(answer.bytes.size(), is_read)) {
     return fail(handle, MemoryGauge::refusal());
   }
@@ -622,15 +579,15 @@ void Service::send(ClientHandle handle, const Client& client, Answer&& answer, E
   // overwrites the slot.
   clients_.release(handle.value);
   if (client.patience.value != 0) parts_.timers.cancel(client.patience);
-  auto& protocol = protocol_of(client);
+  auto& protocol = protocol_of(client.call);
   const bool is_here = client.from.shard == options_.shard;
   ConnectionLoad elsewhere{.requests = 1, .bytes = client.ticket.bytes};
-  auto* load = is_here ? protocol.load(client.from.connection) : &elsewhere;
+  auto* load = is_here ? protocol.load(client.call.connection) : &elsewhere;
   admission_.finish(client.ticket, load != nullptr ? *load : elsewhere, answer.bytes.size(),
                     answer.has_records && client.timing.subject.key.view().empty());
   measure(client, ending);
   if (is_here) {
-    protocol.send(client.from.connection, client.request_id, std::move(answer));
+    protocol.send(client.call.connection, client.call.request_id, std::move(answer));
   } else {
     parts_.mesh.answer(client.from.shard, client.from.client, std::move(answer));
   }
@@ -642,14 +599,14 @@ void Service::measure(const Client& client, Ending ending) {
   const bool is_measured = timing.route == activity::Route::other_shard && ending.error == nullptr;
   if (timing.is_watch || ending.is_dismissed || (is_measured && client.latency == nullptr)) return;
   const Instant end = parts_.clock.now();
-  const Duration total = end - client.arrived;
+  const Duration total = end - client.call.arrived.latest;
   if (client.latency != nullptr) client.latency->add(total);
   if (is_measured) return;
-  meter_.count(timing, client.protocol.value, total, end);
+  meter_.count(timing, client.call.protocol.value, total, end);
   if (ending.siblings != 0) meter_.note_siblings(timing.subject, ending.siblings, end);
   if (!meter_.is_slow(total)) return;
   meter_.note_slow(timing,
-                   {.protocol = client.protocol.value,
+                   {.protocol = client.call.protocol.value,
                     .total = total,
                     .waits = ending.waits ? ending.waits : parts_.coordinator.answered_waits(),
                     .forwarded_to = forwards_.last_owner(),

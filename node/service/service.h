@@ -15,14 +15,12 @@
 #include "base/ids.h"
 #include "base/wire/messages.h"
 #include "node/common/clamped_clock.h"
-#include "node/coordinator/common/memory_gauge.h"
 #include "node/coordinator/common/slab.h"
 #include "node/coordinator/coordinator.h"
 #include "node/registers/call.h"
 #include "node/service/activity/request_meter.h"
 #include "node/service/admission.h"
 #include "node/service/client_protocol.h"
-#include "node/service/evictions.h"
 #include "node/service/forwards.h"
 #include "node/service/mesh.h"
 #include "node/service/parked_frames.h"
@@ -61,9 +59,7 @@ class Service {
     ParkedFrames& parked;
     Placements& placements;
     coordinator::Coordinator& coordinator;
-    const Clock& own_clock;  ///< unlike `clock`, it never stands still during an event
-    const Turns& turns;
-    ShardCalls& shard_calls;
+    Admission::Parts admission;
     Log& log;
     /// Calls Shard::settle(), which must run after each event to report lost links and set the
     /// shard's timer. The service uses it after handling a request that had to wait or came from
@@ -71,8 +67,6 @@ class Service {
     std::function<void()> settle;
     /// Serves a read without a coordinator. It must end with answer() or fail().
     std::function<void(FollowerRead)> read_as_follower;
-    /// Refuses a put that would make a full bucket grow.
-    std::function<Result<void>(BytesView key, const wire::Put& put)> check_room;
     /// Describes the records that a cold store must fetch for a page of a scan.
     std::function<std::vector<Wanted>(const wire::ReplicaScan&)> wanted_by;
   };
@@ -83,7 +77,6 @@ class Service {
     std::uint64_t value_bytes = limits::value_bytes_default;
     Admission::Limits admission;
     Duration slow{0};  ///< the threshold for counting a request as slow; 0 disables it
-    MemoryGauge memory = {};
   };
   struct Counters {
     std::uint64_t gets = 0;
@@ -95,27 +88,6 @@ class Service {
     std::uint64_t passed_between_shards = 0;
     Histogram get_latency;
     Histogram put_latency;
-  };
-
-  /// The origin, arrival time and deadline of a request.
-  struct Call {
-    ProtocolId protocol;
-    ConnectionId connection;
-    std::uint64_t request_id = 0;
-    // The time allowed for the request, counted from its arrival. 0 stands for
-    // limits::request_deadline_default.
-    std::uint32_t deadline_ms = 0;
-    std::size_t bytes = 0;  // the size of the request, for the limits of admission control
-    Arrival arrived;
-    /// If a follower read fails with not_owner, the caller must repeat it with Followers::none.
-    Followers followers = Followers::none;
-    /// If true, a forwarded put fails with unknown_outcome as soon as its owner is silent, because
-    /// the caller can repeat it at another owner.
-    bool is_repeatable = false;
-    /// True if the request comes straight from a user, so that it counts towards rate limits.
-    bool is_metered = false;
-    /// True if a rate limit has admitted an earlier attempt or step. Only the bytes count then.
-    bool is_admitted = false;
   };
 
   Service(const Parts& parts, const Options& options);
@@ -133,13 +105,7 @@ class Service {
     admission_.set_view(view);
     view_ = std::move(view);
   }
-  [[nodiscard]] bool was_deleted(BucketId bucket) const {
-    return view_->epoch->was_deleted(bucket);
-  }
-  [[nodiscard]] bool holds_files(BucketId id) const {
-    const Bucket* bucket = view_->epoch->bucket(id);
-    return bucket != nullptr && bucket->holds_files();
-  }
+  [[nodiscard]] const Epoch& epoch() const { return *view_->epoch; }
   [[nodiscard]] const registers::Function& describe(const wire::Apply& apply) const {
     return parts_.coordinator.describe(apply);
   }
@@ -169,16 +135,19 @@ class Service {
               const coordinator::Waits* waits = nullptr) {
     const Client* found = clients_.find(client.value);
     if (found == nullptr) return;
-    auto made = protocol_of(*found).to_answer(reply);
+    auto made = protocol_of(found->call).to_answer(reply);
     if (!made) return fail(client, made.error());
     if constexpr (std::is_same_v<Reply, wire::ScanReply>) made->has_records = has_records(reply);
-    Ending ending = ending_of(reply);
-    ending.waits = waits;
+    Ending ending{.waits = waits};
+    if constexpr (std::is_same_v<Reply, wire::GetReply>)
+      ending.siblings = std::max<std::size_t>(reply.siblings.size(), 1);
+    if constexpr (std::is_same_v<Reply, wire::PutReply>)
+      ending.siblings = std::max<std::size_t>(reply.siblings, 1);
     send(client, *found, *std::move(made), ending);
   }
   void fail(coordinator::ClientHandle client, const Error& error);
 
-  /// Starts a request anew if another owner is likely to answer; see Forwards::OnStuck.
+  /// Starts a request anew if another owner is likely to answer; see Forwards::Parts::stuck.
   [[nodiscard]] bool start_anew(coordinator::ClientHandle handle, const AnyRequest& request,
                                 Instant deadline);
   /// Counts a request that its client has refused without calling serve().
@@ -202,26 +171,21 @@ class Service {
   using ClientHandle = coordinator::ClientHandle;
   using Place = Router::Place;
 
-  /// The destination of a request's answer: either a connection of this shard, or another shard of
-  /// this node. In the second case, `client` identifies the request on that shard.
+  /// The shard to which the client is connected. If that is another one, `client` identifies the
+  /// request there.
   struct Origin {
     ShardIndex shard;
-    ClientHandle client;
-    ConnectionId connection;
+    ClientHandle client = {};
   };
   struct Client {
+    Call call;
     Origin from;
-    ProtocolId protocol;
-    std::uint64_t request_id = 0;
     Admission::Ticket ticket;
-    Instant arrived;
     Histogram* latency = nullptr;
     TimerId patience;  // the timer that ends the request if another shard does not answer in time
     activity::Timing timing;
     std::uint8_t moves = 0;     // how often the request was taken away from a silent owner
     bool may_have_run = false;  // true for a change that such an owner may have executed
-    Followers followers = Followers::none;  // as in Call
-    bool is_repeatable = false;             // as in Call
     // Slab calls this before it reuses the object. There is nothing to clear, because admitting the
     // next request overwrites all members.
     void reset() {}
@@ -250,7 +214,7 @@ class Service {
   };
 
   [[nodiscard]] Incoming from_here(const Call& call) const {
-    return {.call = call, .from = {.shard = options_.shard, .connection = call.connection}};
+    return {.call = call, .from = {options_.shard}};
   }
   void execute(const Incoming& in, const wire::Get& get);
   void execute(const Incoming& in, const wire::Put& put);
@@ -290,28 +254,23 @@ class Service {
   [[nodiscard]] Admission::Ticket& ticket_of(ClientHandle client) {
     return clients_.find(client.value)->ticket;
   }
-  [[nodiscard]] bool is_at_hand(const Incoming& in, BytesView key) const;
+  [[nodiscard]] bool is_at_hand(const Incoming& in, BytesView key) const {
+    return in.client.has_value() || parts_.store.is_at_hand(Space::records, key);
+  }
   [[nodiscard]] bool park_for_pages(const Incoming& in,
                                     const coordinator::Coordinator::Request& request, BytesView key,
                                     const wire::Apply& apply);
 
   void refuse(const Incoming& in, const Error& error);
   [[nodiscard]] const autopilot::Policy& policy() const { return view_->epoch->autopilot().policy; }
-  [[nodiscard]] ClientProtocol& protocol_of(const Client& client) const {
-    return *protocols_[client.protocol.value];
+  [[nodiscard]] ClientProtocol& protocol_of(const Call& call) const {
+    return *protocols_[call.protocol.value];
   }
   /// Ends a request, and sends its answer to where the request came from.
   void send(ClientHandle handle, const Client& client, Answer&& answer, Ending ending);
   static bool has_records(const wire::ScanReply& page) {
     return !page.entries.empty() || page.count > 0;
   }
-  static Ending ending_of(const wire::GetReply& get) {
-    return {.siblings = std::max<std::size_t>(get.siblings.size(), 1)};
-  }
-  static Ending ending_of(const wire::PutReply& put) {
-    return {.siblings = std::max<std::size_t>(put.siblings, 1)};
-  }
-  static Ending ending_of(const auto& /*answer*/) { return {}; }
   void measure(const Client& client, Ending ending);
 
   Parts parts_;

@@ -132,11 +132,12 @@ struct PeerRequests::Row {
 };
 
 struct PeerRequests::Table {
-  template <class Message>
+  template <class Message, bool is_paced = false>
   static Result<Answer> decoded(PeerRequests& self, wire::Kind /*kind*/, BytesView body,
                                 const Envelope& envelope) {
     const auto message = wire::decode<Message>(body);
     if (!message) return std::unexpected(message.error());
+    if constexpr (is_paced) self.parts_.shares.begin_request(bucket_in(*message));
     return self.serve(*message, envelope);
   }
   /// Makes the row of a request that works for a client. The same row lets the request wait for its
@@ -144,14 +145,8 @@ struct PeerRequests::Table {
   template <class Message>
   static constexpr Row paced(wire::Kind kind, decltype(Row::wanted) wanted,
                              decltype(Row::scope) scope) {
-    const Row::Serve charged = [](PeerRequests& self, wire::Kind /*kind*/, BytesView body,
-                                  const Envelope& envelope) -> Result<Answer> {
-      const auto message = wire::decode<Message>(body);
-      if (!message) return std::unexpected(message.error());
-      self.parts_.shares.begin_request(bucket_in(*message));
-      return self.serve(*message, envelope);
-    };
-    return {kind, charged, wanted, ParkedFrames::Whose::quorums, scope, bucket_named_in<Message>};
+    return {kind,  decoded<Message, true>,  wanted, ParkedFrames::Whose::quorums,
+            scope, bucket_named_in<Message>};
   }
   template <class Part>
   static Result<Answer> answered(PeerRequests& self, Part& part, wire::Kind kind, BytesView body,

@@ -136,6 +136,8 @@ ShardCalls::Parts Shard::shard_calls_parts() {
 }
 
 service::Service::Parts Shard::service_parts(const Clock& own_clock) {
+  const ShardCalls::Target self{options_.node, options_.shard};
+  const auto check_room = [this](auto key, const auto& put) { return sizes().check_put(key, put); };
   return {.roles = env_.roles,
           .clock = clock_,
           .timers = env_.timers,
@@ -145,15 +147,12 @@ service::Service::Parts Shard::service_parts(const Clock& own_clock) {
           .parked = parked_,
           .placements = placements_,
           .coordinator = coordinator_,
-          .own_clock = own_clock,
-          .turns = env_.turns,
-          .shard_calls = shard_calls_,
+          .admission = {clock_, own_clock, env_.timers, env_.turns, shard_calls_, self,
+                        options_.memory_gauge, check_room},
           .log = env_.log,
           .settle = [this] { settle(); },
           .read_as_follower =
               [this](service::FollowerRead read) { quorum_reads_.add(std::move(read)); },
-          .check_room = [this](BytesView key,
-                               const wire::Put& put) { return sizes().check_put(key, put); },
           .wanted_by = std::bind_front(&LocalCopies::wanted_by, &replicas_.copies())};
 }
 
@@ -163,8 +162,7 @@ service::Service::Options Shard::service_options() const {
           .shards = options_.shards,
           .value_bytes = options_.value_bytes,
           .admission = options_.admission,
-          .slow = options_.slow,
-          .memory = options_.memory_gauge};
+          .slow = options_.slow};
 }
 
 CoordinatorPort::Parts Shard::port_parts() {

@@ -44,7 +44,7 @@ Error files_refusal() {
 /// unknown.
 template <class Request>
 void serve_if_allowed(const NativeProtocol::Parts& parts, const Bucket* bucket,
-                      const service::Service::Call& call, const Request& request) {
+                      const service::Call& call, const Request& request) {
   const service::FileRules& rules = parts.file_rules;
   const auto is_client = [&] { return parts.connections.peer(call.connection) == nullptr; };
   const bool has_rules = bucket != nullptr && bucket->holds_files() && is_client();
@@ -85,7 +85,7 @@ void NativeProtocol::set_view(std::shared_ptr<const RingView> view) {
 
 void NativeProtocol::on_frame(ConnectionId connection, const wire::FrameHeader& header,
                               BytesView body) {
-  const service::Service::Call call{
+  const service::Call call{
       .protocol = id_,
       .connection = connection,
       .request_id = header.request_id,
@@ -144,8 +144,7 @@ Bytes NativeProtocol::ring_reply(ConnectionId connection, const wire::RingReques
            (peer.meta.features & wire::write_windows_feature) == 0;
   };
   if (std::ranges::none_of(view_->peers, ignores_windows)) {
-    reply.clock_ms =
-        static_cast<std::uint64_t>(parts_.service.wall_now().time_since_epoch().count());
+    reply.clock_ms = service::ms_since_1970(parts_.service.wall_now());
   }
   if (request.have != epoch.number()) {
     const auto* client = parts_.connections.find(connection);
@@ -247,8 +246,7 @@ Result<const Bucket*> RangeRemovals::check(const wire::RemoveRange& range,
               .message = "too many ranges are being deleted; nothing was executed",
               .retry_after_ms = 100});
   }
-  const auto now_ms = static_cast<std::uint64_t>(clock_.wall_now().time_since_epoch().count());
-  const auto in_time = check_window(range.not_after_ms, now_ms);
+  const auto in_time = check_window(range.not_after_ms, service::ms_since_1970(clock_.wall_now()));
   return in_time ? Result<const Bucket*>(bucket) : std::unexpected(in_time.error());
 }
 
@@ -267,8 +265,7 @@ void RangeRemovals::on_frame(ConnectionId connection, const wire::FrameHeader& h
   const auto half = std::chrono::milliseconds(header.deadline_ms / 2);
   const Duration time = header.deadline_ms == 0 ? removal_time : std::min(half, removal_time);
   ++running_;
-  service::remove_range(*requests_, clock_, {**bucket, epoch.replicas()}, *range,
-                        clock_.now() + time,
+  service::remove_range(*requests_, clock_, **bucket, epoch.replicas(), *range, clock_.now() + time,
                         [this, answer](const Result<wire::RemoveRangeReply>& reply) {
                           --running_;
                           answer(reply);

@@ -50,8 +50,7 @@ void RequestMeter::count(const Timing& request, std::size_t protocol, Duration t
   ++coordinated_;
   Coordinated& counts = by_partition_[request.subject.partition.value];
   ++(request.is_led ? counts.led : counts.free);
-  if (request.operation == Operation::put || request.operation == Operation::change)
-    ++counts.writes;
+  if (request.is_write()) ++counts.writes;
   hot_keys_.note(request.subject, now);
 }
 

@@ -50,6 +50,9 @@ struct Timing {
     is_from_node = request.forwarded;
     describe(request);
   }
+  [[nodiscard]] bool is_write() const {
+    return operation == Operation::put || operation == Operation::change;
+  }
 
  private:
   void describe(const wire::Get& get) { describe(Operation::get, get.key); }

@@ -1,6 +1,7 @@
 #include "node/service/tenants/rate_grants.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <numeric>
 #include <utility>
 #include <vector>

@@ -302,7 +302,7 @@ void delete_range(Exchange& exchange) {
   const SessionStep step(exchange.session(),
                          session::Scope::of_range(exchange.bucket().id, asked.key));
   service::remove_range(
-      exchange.context().requests, clock, {exchange.bucket(), exchange.epoch().replicas()},
+      exchange.context().requests, clock, exchange.bucket(), exchange.epoch().replicas(),
       {.bucket = exchange.bucket().id,
        .partition_key = asked.key,
        .sort_key_from = sort_keys->from,

@@ -113,7 +113,7 @@ TEST_CASE_FIXTURE(AdmissionBench, "the reasons to refuse a new request have thei
                              .not_after_ms = wall_ms - 30};
   const auto answer = [&] { return said(admission->admit(request, load, start)); };
   bucket.max_bytes_per_second = 5;
-  request.is_metered = true;
+  request.tokens = 1;
   (void)answer();  // this uses up the bytes of the limit
   CHECK(answer().contains("the bucket is above its limit of 5 bytes per second"));
   request.tokens = 0;
@@ -245,7 +245,7 @@ TEST_CASE_FIXTURE(AdmissionBench, "queries and the pages of a listing count at a
   bucket.max_requests_per_second = 3;
   ConnectionLoad load;
   const Admission::Request request{
-      .bucket = bucket, .arrived = at(start), .deadline = start + 1s, .is_metered = true};
+      .bucket = bucket, .arrived = at(start), .deadline = start + 1s, .tokens = 1};
   CHECK(said(admission->admit_query(bucket)) == "go");
   REQUIRE(said(admission->admit(request, load, start)) == "go");
   admission->finish({.bucket = bucket.id, .is_metered = true}, load, 0, true);

@@ -21,7 +21,7 @@ struct StillClock final : Clock {
 struct Removal final : LocalClient {
   Removal(const Bucket& bucket, wire::Quorum w, wire::ScanReply found = {}, wire::Quorum r = {})
       : page(std::move(found)) {
-    remove_range(*this, clock, {bucket, 3}, {.partition_key = "key", .r = r, .w = w},
+    remove_range(*this, clock, bucket, 3, {.partition_key = "key", .r = r, .w = w},
                  clock.now() + 1s, [this](const Result<wire::RemoveRangeReply>& reply) {
                    if (reply) removed = reply->removed;
                  });

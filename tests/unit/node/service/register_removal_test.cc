@@ -23,7 +23,7 @@ struct MovingClock final : Clock {
 struct Removal final : LocalClient {
   explicit Removal(std::uint64_t not_after_ms = 60'000) {
     const Bucket bucket{.kind = BucketKind::linearizable};
-    remove_range(*this, clock, {bucket, 3},
+    remove_range(*this, clock, bucket, 3,
                  {.partition_key = Bytes("key"),
                   .sort_key_from = Bytes("a"),
                   .sort_key_to = Bytes("b"),

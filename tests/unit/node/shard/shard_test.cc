@@ -315,9 +315,7 @@ TEST_CASE("a request that waited for its shard beyond its deadline is not begun"
   const PassedRequest request{
       .from = ShardIndex{5},
       .client = coordinator::ClientHandle{77},
-      .protocol = {},
-      .arrived = {.earliest = world.clock.now(), .latest = world.clock.now()},
-      .deadline_ms = 100,
+      .call = {.deadline_ms = 100, .arrived = {world.clock.now(), world.clock.now()}},
       .request = service::OwnedRequest(ShardWorld::put("a", "value"))};
   world.clock.time += 100ms;
   world.shard.on_passed(request);
