@@ -8,7 +8,7 @@
 
 #include "base/error.h"
 #include "ring/epoch.h"
-#include "ring/placement.h"
+#include "ring/placement/placement.h"
 #include "ring/site.h"
 
 /// Rings that span several sites (docs/internals/sites.md).

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "ring/epoch.h"
-#include "ring/shares.h"
+#include "ring/placement/shares.h"
 #include "ring/sites.h"
 
 /// The balancer gives a member with heavy partitions fewer of them. The member's tilt records that,

@@ -6,7 +6,7 @@
 
 #include "base/limits.h"
 #include "ring/bucket_kinds.h"
-#include "ring/shares.h"
+#include "ring/placement/shares.h"
 #include "ring/sites.h"
 #include "ring/transition/resize.h"
 

@@ -7,7 +7,7 @@
 #include <utility>
 #include <variant>
 
-#include "ring/shares.h"
+#include "ring/placement/shares.h"
 #include "ring/sites.h"
 
 namespace coterie::plan {

@@ -35,12 +35,13 @@ ARROWS = {
     "base/env/tls": (*SEAMS, "base/env/posix"),
     "base/env/uv": (*SEAMS, "base/env/posix", "base/env/tls"),
 
-    "ring": (*BASE, "ring/flush", "ring/indexes", "ring/transition"),
+    "ring": (*BASE, "ring/flush", "ring/indexes", "ring/placement", "ring/transition"),
     "ring/indexes": (*BASE, "ring"),
     "ring/autopilot": (*BASE, "ring", "ring/plan", "ring/transition"),
     "ring/flush": (*BASE, "ring", "ring/transition"),
     "ring/paxos": (*BASE, "ring"),
-    "ring/plan": (*BASE, "ring", "ring/flush", "ring/transition"),
+    "ring/placement": (*BASE, "ring"),
+    "ring/plan": (*BASE, "ring", "ring/flush", "ring/placement", "ring/transition"),
     "ring/transition": (*BASE, "ring"),
 
     "redis_formats": (*BASE, "ring", "storage/records"),

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "ring/placement.h"
+#include "ring/placement/placement.h"
 
 /// Functions that judge a placement. They look only at the owners, not at how these were chosen.
 namespace coterie::placement_checks {

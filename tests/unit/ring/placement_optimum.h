@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "ring/placement.h"
+#include "ring/placement/placement.h"
 #include "tests/unit/ring/placement_checks.h"
 
 namespace coterie::placement_checks {

@@ -1,4 +1,4 @@
-#include "ring/shares.h"
+#include "ring/placement/shares.h"
 
 #include <doctest/doctest.h>
 
@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/random.h"
-#include "ring/placement.h"
+#include "ring/placement/placement.h"
 #include "tests/unit/ring/placement_checks.h"
 
 using namespace coterie;

@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "base/random.h"
+#include "ring/placement/shares.h"
 #include "ring/plan/report.h"
 #include "ring/plan/under_way.h"
-#include "ring/shares.h"
 #include "ring/transition/entries.h"
 #include "tests/unit/ring/plan/samples.h"
 

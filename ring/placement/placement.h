@@ -6,7 +6,7 @@
 
 #include "base/error.h"
 #include "base/ids.h"
-#include "ring/shares.h"
+#include "ring/placement/shares.h"
 
 namespace coterie {
 

@@ -1,4 +1,4 @@
-#include "ring/placement.h"
+#include "ring/placement/placement.h"
 
 #include <algorithm>
 #include <bit>
@@ -11,8 +11,8 @@
 #include "base/hash.h"
 #include "base/limits.h"
 #include "base/random.h"
-#include "ring/assignment_flow.h"
-#include "ring/owner_order.h"
+#include "ring/placement/assignment_flow.h"
+#include "ring/placement/owner_order.h"
 #include "ring/shuffle.h"
 
 namespace coterie {

@@ -1,4 +1,4 @@
-#include "ring/owner_order.h"
+#include "ring/placement/owner_order.h"
 
 #include <algorithm>
 #include <cstddef>

@@ -1,4 +1,4 @@
-#include "ring/assignment_flow.h"
+#include "ring/placement/assignment_flow.h"
 
 #include <algorithm>
 #include <cstddef>

@@ -1,4 +1,4 @@
-#include "ring/shares.h"
+#include "ring/placement/shares.h"
 
 #include <algorithm>
 #include <cstddef>
