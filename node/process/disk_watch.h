@@ -19,13 +19,13 @@ namespace coterie {
 class DiskWatch {
  public:
   /// A disk hangs if no sync has returned for this many ticks. An idle shard begins a sync after
-  /// two, so a sync may always take five seconds.
+  /// two ticks, so a sync that takes up to five seconds never counts as a hang.
   static constexpr unsigned hung_after_ticks = 8;
-  /// The hang is over once two syncs have returned within this many ticks. A disk that is always
-  /// near the first limit does not come and go.
+  /// The hang is over once two syncs have returned within this many ticks. This is less than
+  /// hung_after_ticks, so that a slow disk does not switch between hung and healthy all the time.
   static constexpr unsigned recovered_within_ticks = 5;
-  /// A copy is damaged once this many reports in a row have named it. So a record that is repaired
-  /// at once changes nothing.
+  /// A copy counts as damaged once this many calls of note_damaged() in a row have named its
+  /// partition. So the copy stays in use if its unreadable records are repaired at once.
   static constexpr unsigned damaged_after_reports = 3;
 
   explicit DiskWatch(Log& log) : log_(log) {}
@@ -38,7 +38,7 @@ class DiskWatch {
   /// Call this once a second for each shard. `waiting` has the partitions in which unreadable
   /// records wait for a good copy.
   void note_damaged(ShardIndex shard, const std::vector<PartitionId>& waiting);
-  /// Returns the partitions whose copies must not count, because their records still wait.
+  /// Returns the partitions whose copies count as damaged.
   [[nodiscard]] std::vector<PartitionId> damaged() const;
 
  private:

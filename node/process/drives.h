@@ -42,9 +42,9 @@ struct ShardPlace {
 };
 
 /// Spreads the shards of a node over `node.drives`. A shard on a drive lies in
-/// DRIVE/coterie-NODE/shard-N-RANDOM, and the data directory has a link to it. Only the folder with
-/// the link's name counts. So a drive that is not mounted does not look like a new one, and a drive
-/// that comes back cannot bring an outdated shard.
+/// DRIVE/coterie-NODE/shard-N-RANDOM, and the data directory has a link to it. The node uses only
+/// the folder that the link names. If its drive is not mounted, the node refuses to start instead
+/// of making an empty shard. If a replaced drive comes back, the node ignores its outdated folder.
 class Drives {
  public:
   /// Finds each shard, and chooses a drive for those that do not exist yet. Locks the node's
@@ -53,9 +53,9 @@ class Drives {
                                            Log& log);
 
   [[nodiscard]] const ShardPlace& place(ShardIndex shard) const { return places_[shard.value]; }
-  /// Returns the disk space of the fullest shard, times the number of shards. Keys are spread
-  /// evenly, so that shard is full first. Returns the space of the data directory if that is nearly
-  /// full.
+  /// Returns the disk space of the fullest shard, times the number of shards. All shards grow
+  /// alike, so the fullest one limits the node. If the disk of the data directory is nearly full,
+  /// returns its space instead.
   [[nodiscard]] std::filesystem::space_info space() const;
   /// Returns the folders of old shards that the node does not use, unless they have been deleted.
   [[nodiscard]] std::vector<std::string> unused_folders() const;
@@ -74,8 +74,8 @@ class FolderWatch {
   using OnLost = std::function<void(const std::string& why)>;
 
   /// Checks once a second that each of `paths` still leads to the same file or folder as now, and
-  /// calls `on_lost` once if not. `commit` is the thread that syncs the log, so a check that hangs
-  /// counts as a disk that hangs. The references must outlive this object.
+  /// calls `on_lost` once if not. The checks run on `commit`, the thread that syncs the log. If a
+  /// check hangs, DiskWatch therefore sees a hung disk. The references must outlive this object.
   FolderWatch(const std::vector<std::filesystem::path>& paths, Timers& timers, Worker& commit,
               OnLost on_lost);
 

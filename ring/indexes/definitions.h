@@ -8,8 +8,8 @@
 #include "ring/bucket.h"
 #include "ring/epoch.h"
 
-/// The part of the indexes that lies in epochs. `next` is a draft of the next epoch, as in
-/// bucket_entries.h.
+/// Finds, checks, adds and drops the definitions of indexes, which each epoch stores with its
+/// buckets. `next` is a draft of the next epoch, as in bucket_entries.h.
 namespace coterie {
 
 /// Returns true if one of the buckets has an index. Older builds refuse such an epoch.
