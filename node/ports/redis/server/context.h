@@ -1,6 +1,8 @@
 #pragma once
 
+#include <algorithm>
 #include <atomic>
+#include <cstddef>
 #include <cstdint>
 #include <expected>
 #include <functional>
@@ -16,13 +18,13 @@
 #include "base/env/timers.h"
 #include "base/env/transport.h"
 #include "base/random.h"
+#include "base/transaction_limits.h"
 #include "node/common/memory_plan.h"
 #include "node/common/ring_view.h"
 #include "node/config/config.h"
 #include "node/ports/redis/commands/command.h"
 #include "node/ports/redis/formats/reply.h"
 #include "node/ports/redis/keyless/order_flush.h"
-#include "node/ports/redis/server/pipeline_width.h"
 #include "node/ports/redis/server/shared_homes.h"
 #include "node/service/local_client.h"
 #include "redis_formats/databases.h"
@@ -36,6 +38,29 @@ struct User;
 }  // namespace coterie::accounts
 
 namespace coterie::redis {
+
+/// Decides how many hash tags one request of a pipeline may join. Wide requests save round trips.
+/// But if many pipelines use the same keys, their transactions abort each other, and commands that
+/// run one by one are faster. So a shard halves the width after a conflict, and raises it slowly.
+class PipelineWidth {
+ public:
+  [[nodiscard]] std::size_t tags() const { return static_cast<std::size_t>(tags_); }
+  /// Notes how a request with this many tags has gone.
+  void note(std::size_t tags, bool was_contested) {
+    const auto used = static_cast<double>(tags);
+    if (was_contested) {
+      tags_ = std::max(1.0, std::min(tags_, used / 2));
+    } else if (tags >= this->tags()) {
+      tags_ = std::min(most, tags_ + used * growth);
+    }
+  }
+
+ private:
+  static constexpr double most = limits::transaction_window;  // all locks leave at once
+  static constexpr double growth = 1.0 / 32;
+
+  double tags_ = most;
+};
 
 using service::Standing;
 
