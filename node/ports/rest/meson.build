@@ -9,7 +9,7 @@ rest_formats_lib = static_library('coterie_rest_formats',
 rest_formats = declare_dependency(link_with: rest_formats_lib, include_directories: root, dependencies: [base, wire])
 
 rest_lib = static_library('coterie_rest',
-  'connection.cc', 'exchange.cc', 'guard.cc', 'records.cc', 'rest_port.cc', 'routes.cc',
+  'exchange.cc', 'guard.cc', 'records.cc', 'rest_port.cc', 'routes.cc',
   'handlers/batches.cc', 'handlers/cluster.cc', 'handlers/feeds.cc', 'handlers/indexes.cc', 'handlers/keys.cc',
   'handlers/ranges.cc', 'handlers/transactions.cc',
   override_options: one_unit + unhurried,

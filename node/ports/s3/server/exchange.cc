@@ -1,20 +1,99 @@
 #include "node/ports/s3/server/exchange.h"
 
 #include <algorithm>
+#include <chrono>
+#include <string_view>
 
+#include "base/s3_limits.h"
 #include "base/text/name_rules.h"
+#include "base/utf8.h"
 #include "base/wire/feature_bits.h"
 #include "node/common/features.h"
 #include "node/ports/s3/documents/cors.h"
 #include "node/ports/s3/documents/encryption.h"
 #include "node/ports/s3/formats/console_urls.h"
+#include "node/ports/s3/formats/http.h"
+#include "node/ports/s3/formats/signature.h"
 #include "node/ports/s3/rights/policy.h"
-#include "node/ports/s3/server/errors.h"
-#include "node/ports/s3/server/health_checks.h"
 #include "node/ports/s3/server/members.h"
+#include "node/service/standing.h"
 
 namespace coterie::s3 {
 namespace {
+
+/// Adds the elements that Amazon's errors have.
+void add_details(Failure& failure, const Request& request, const Target& target,
+                 std::uint64_t now_ms) {
+  // An XML parser would refuse the whole error for one wrong byte.
+  const auto add = [&failure](const char* name, std::string_view text) {
+    const auto is_control = [](char c) { return static_cast<unsigned char>(c) < ' '; };
+    if (text.empty() || !is_utf8(text) || std::ranges::any_of(text, is_control)) return;
+    failure.details.emplace_back(name, text);
+  };
+  add("BucketName", target.bucket);
+  add("Key", target.name);
+  add("Resource", request.raw_path);
+  add("VersionId", request.parameter("versionId"));
+  add("UploadId", request.parameter("uploadId"));
+  if (failure.fault == Fault::invalid_range) add("RangeRequested", request.header("range"));
+  if (failure.fault == Fault::method_not_allowed) add("Method", request.method);
+  if (failure.fault == Fault::precondition_failed && !request.has_header("x-amz-copy-source")) {
+    add("Condition", request.has_header("if-match")              ? "If-Match"
+                     : request.has_header("if-unmodified-since") ? "If-Unmodified-Since"
+                     : request.has_header("if-none-match")       ? "If-None-Match"
+                                                                 : "");
+  }
+  if (failure.fault == Fault::time_too_skewed) {
+    add("RequestTime", request.header(request.has_header("x-amz-date") ? "x-amz-date" : "date"));
+    add("ServerTime", iso_date(now_ms));
+    add("MaxAllowedSkewMilliseconds",
+        std::to_string(std::chrono::milliseconds(limits::s3_clock_skew).count()));
+  }
+}
+
+/// Returns the message for a wrong signature in the request's headers or URL. It tries whether the
+/// signature is right for the host that the client has used before a proxy.
+std::string explain_mismatch(Request request, std::string_view host_bucket, BytesView secret,
+                             std::uint64_t now_ms) {
+  const auto header = std::ranges::find(request.headers, "host", &Pairs::value_type::first);
+  if (header == request.headers.end() || !is_utf8(header->second)) return {};
+  const std::string seen = header->second;
+  const std::string remedy =
+      "pass the header Host on unchanged (nginx: `proxy_set_header Host $http_host`)";
+  for (std::string& host : hosts_before_proxy(request)) {
+    header->second = std::move(host);
+    const auto claim = claim_of(request, host_bucket, now_ms);
+    if (!claim || !*claim || (*claim)->scope.empty()) return {};
+    if (!(*claim)->verify(secret)) continue;
+    return std::string("the signature was made for the host ")
+        .append(header->second)
+        .append(", but a proxy has changed that to ")
+        .append(seen)
+        .append("; it must ")
+        .append(remedy);
+  }
+  return "the signature is wrong; check the secret key. This node has got the host " + seen +
+         ". If the client has used another one, a proxy has changed it, and must " + remedy;
+}
+
+constexpr std::string_view liveness_path = "/minio/health/live";
+constexpr std::string_view health_paths[] = {liveness_path, "/minio/health/ready",
+                                             "/minio/health/cluster", "/minio/health/cluster/read",
+                                             "/health"};
+
+/// Returns true for an unsigned request for one of the health paths of MinIO and Garage.
+bool is_health_check(const Request& request) {
+  return std::ranges::count(health_paths, request.raw_path) > 0 &&
+         (request.method == "GET" || request.method == "HEAD") && request.query.empty() &&
+         !request.has_header("authorization");
+}
+
+Response health_response(const Request& request, service::Standing standing) {
+  const bool is_good = standing == service::Standing::serving || request.raw_path == liveness_path;
+  return {.status = is_good ? 200 : 503,
+          .headers = {{"Content-Type", "text/plain"}, {"Cache-Control", "no-store"}},
+          .body = Bytes(text_of(standing)) + "\n"};
+}
 
 /// A browser sends Sec-Fetch-Site only to some addresses. Its value `none` means that the user has
 /// typed the URL. Without that header, any request of a browser may come from a page. The header
