@@ -36,10 +36,10 @@
 #include "node/process/node_accounts.h"
 #include "node/process/node_memory.h"
 #include "node/process/node_tls.h"
+#include "node/process/private_files.h"
 #include "node/process/recover_command.h"
 #include "node/process/service_user.h"
 #include "node/process/signals.h"
-#include "node/process/storage_keys.h"
 #include "redis_formats/record_roles.h"
 
 namespace {

@@ -5,4 +5,4 @@ accounts_lib = static_library('coterie_accounts',
   dependencies: [node, sodium, dependency('nlohmann_json', include_type: 'system'), threads])
 accounts = declare_dependency(link_with: accounts_lib, include_directories: root, dependencies: node)
 # These files need both this library and that of the node, so they are compiled with the program.
-node_accounts = files('../process/node_accounts.cc', '../process/node_user_store.cc')
+node_accounts = files('../process/node_accounts.cc')

@@ -17,7 +17,6 @@
 #include "node/process/node_tls.h"
 #include "node/process/private_files.h"
 #include "node/process/recover_command.h"
-#include "node/process/storage_keys.h"
 
 namespace coterie {
 namespace {

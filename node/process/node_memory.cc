@@ -1,14 +1,19 @@
 #include "node/process/node_memory.h"
 
+#include <malloc.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstddef>
 #include <fstream>
 #include <memory>
 #include <string>
 
 #include "node/common/memory_brake.h"
-#include "node/process/idle_memory.h"
+
+// Provided by jemalloc. The function's address is null if the program is not linked with jemalloc.
+extern "C" [[gnu::weak]] int mallctl(const char* name, void* old_value, std::size_t* old_bytes,
+                                     void* new_value, std::size_t new_bytes);
 
 namespace coterie {
 namespace {
@@ -104,6 +109,15 @@ void add_memory_brake(Shard::Options& shard, const Clock& clock, Log& log) {
   shard.memory_gauge = {
       [brake, &clock] { return brake->is_on(clock.now()); },
       [brake, &clock](std::size_t bytes) { return brake->has_room_for(bytes, clock.now()); }};
+}
+
+void give_back_idle_memory() {
+  if (mallctl != nullptr) {
+    // Tell jemalloc to release its unused pages. The index 4096 stands for all arenas.
+    mallctl("arena.4096.purge", nullptr, nullptr, nullptr, 0);
+  } else {
+    ::malloc_trim(0);
+  }
 }
 
 }  // namespace coterie

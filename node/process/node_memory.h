@@ -22,4 +22,9 @@ void apply_memory_plan(const MemoryPlan& plan, ShardLifecycle::Options& options)
 /// Gives the shard a MemoryBrake for this process, if its plan has a limit.
 void add_memory_brake(Shard::Options& shard, const Clock& clock, Log& log);
 
+/// Gives freed memory back to the operating system. Otherwise the allocator would keep some of it
+/// for later use. This works with jemalloc and with glibc's allocator. May be called from any
+/// thread. Takes milliseconds.
+void give_back_idle_memory();
+
 }  // namespace coterie

@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/packing/key_file.h"
+#include "node/config/config.h"
 
 namespace coterie {
 
@@ -25,5 +26,10 @@ void remove_private_file(PosixFileSystem& files, const std::string& name);
 /// that fails. Call this only when the keys are known to be right, so that a start with a wrong key
 /// changes nothing.
 void reseal_secret_files(PosixFileSystem& files, std::span<const SecretKey> keys, Log& log);
+
+/// Reads `storage.key_file` into `config.storage.keys`, if it is set. Errors: invalid_argument.
+[[nodiscard]] Result<void> load_storage_keys(Config& config);
+/// Warns if others can read the key file, or if it lies in the data directory.
+void warn_of_key_file(const Config& config, Log& log);
 
 }  // namespace coterie

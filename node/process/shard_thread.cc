@@ -14,7 +14,6 @@
 #include "base/env/uv/uv_transport.h"
 #include "base/env/uv/uv_worker.h"
 #include "base/limits.h"
-#include "node/process/idle_memory.h"
 #include "node/process/node_memory.h"
 #include "storage/engine/failed_disk.h"
 #include "storage/lmdb/lmdb_files.h"

@@ -1,12 +1,210 @@
 #include "node/control/epochs/epoch_decisions.h"
 
+#include <algorithm>
+#include <cstdint>
 #include <utility>
 
+#include "base/backoff.h"
 #include "base/limits.h"
+#include "node/control/epochs/vote_messages.h"
 #include "ring/feeds.h"
 #include "ring/succession.h"
 
 namespace coterie {
+namespace {
+
+std::string text(EpochNumber number) {
+  return std::to_string(number.lineage) + "." + std::to_string(number.number);
+}
+
+}  // namespace
+
+Proposal::Proposal(Environment environment, Options options, Random random, Done done)
+    : env_(environment),
+      options_(std::move(options)),
+      random_(random),
+      done_(std::move(done)),
+      proposer_({.self = options_.self, .base = options_.base, .own = options_.own}),
+      silent_(proposer_.voters().begin(), proposer_.voters().end()) {}
+
+Proposal::~Proposal() {
+  env_.timers.cancel(pause_timer_);
+  env_.timers.cancel(deadline_);
+}
+
+void Proposal::start() {
+  deadline_ = env_.timers.start(limits::epoch_decision_most, [this] {
+    end({.decided = nullptr, .result = std::unexpected(why_undecided())});
+  });
+  begin_round();
+}
+
+void Proposal::begin_round() {
+  const paxos::Prepare message = proposer_.begin();
+  const auto ballot = message.ballot;
+  for (const NodeId voter : proposer_.voters()) {
+    if (voter == options_.self) continue;
+    const auto make = [&message](std::uint64_t id) {
+      return encode_prepare(message, {.request_id = id});
+    };
+    ask(voter, make, [this, voter, ballot](Result<paxos::Vote> vote) {
+      on_promise(voter, ballot, std::move(vote));
+    });
+  }
+  // This node votes last, because voting is a blocking call. The requests to the other voters are
+  // then already in flight.
+  if (std::ranges::binary_search(proposer_.voters(), options_.self)) {
+    on_promise(options_.self, ballot, env_.voting.on_prepare(message));
+  }
+}
+
+void Proposal::ask_acceptances(const paxos::Accept& message) {
+  const auto ballot = message.ballot;
+  for (const NodeId voter : proposer_.voters()) {
+    if (voter == options_.self) continue;
+    const auto make = [&message](std::uint64_t id) {
+      return encode_accept(message, {.request_id = id});
+    };
+    ask(voter, make, [this, voter, ballot](Result<paxos::Vote> vote) {
+      on_accepted(voter, ballot, std::move(vote));
+    });
+  }
+  if (std::ranges::binary_search(proposer_.voters(), options_.self)) {
+    on_accepted(options_.self, ballot, env_.voting.on_accept(message));
+  }
+}
+
+void Proposal::ask(NodeId voter, const Calls::MakeFrame& make,
+                   std::move_only_function<void(Result<paxos::Vote>)> then) {
+  const auto address = options_.address_of(voter);
+  if (!address) {
+    then(fail(ErrorCode::unavailable, "its address is unknown"));
+    return;
+  }
+  env_.calls.call(*address, make, limits::epoch_vote_patience,
+                  [weak = weak_from_this(), voter, then = std::move(then)](auto reply) mutable {
+                    const auto alive = weak.lock();
+                    if (alive == nullptr || alive->is_over()) return;
+                    if (reply && reply->from != voter) {
+                      reply = fail(ErrorCode::unavailable, "another node runs at its address");
+                    }
+                    then(reply ? decode_vote(reply->body)
+                               : Result<paxos::Vote>(std::unexpected(std::move(reply.error()))));
+                  });
+}
+
+void Proposal::note(NodeId voter, const Result<paxos::Vote>& vote) {
+  if (vote) {
+    silent_.erase(voter);
+  } else {
+    silent_.insert(voter);
+    // Keep one voter's error to report if the proposal fails. Prefer a refusal, which is more
+    // informative than a timeout.
+    const bool is_said = vote.error().code == ErrorCode::refused;
+    if (!is_said && has_refused_) return;
+    has_refused_ = is_said;
+    last_refusal_ = short_name(voter) + ": " + vote.error().message;
+  }
+}
+
+void Proposal::on_promise(NodeId voter, const paxos::Ballot& ballot, Result<paxos::Vote> vote) {
+  note(voter, vote);
+  if (!vote) {
+    proposer_.on_failed(voter, ballot);
+  } else if (const auto accept = proposer_.on_promise(voter, ballot, *vote)) {
+    ask_acceptances(*accept);
+    return;
+  }
+  further();
+}
+
+void Proposal::on_accepted(NodeId voter, const paxos::Ballot& ballot, Result<paxos::Vote> vote) {
+  note(voter, vote);
+  if (vote) {
+    proposer_.on_accepted(voter, ballot, *vote);
+  } else {
+    proposer_.on_failed(voter, ballot);
+  }
+  further();
+}
+
+void Proposal::further() {
+  if (is_over()) return;
+  switch (proposer_.phase()) {
+    case paxos::Proposer::Phase::decided: {
+      const auto decided = proposer_.decided();
+      end({.decided = decided, .result = judge(*decided)});
+      break;
+    }
+    case paxos::Proposer::Phase::nothing:
+      end({.decided = nullptr, .result = {}});
+      break;
+    case paxos::Proposer::Phase::idle:
+      pause();
+      break;
+    case paxos::Proposer::Phase::preparing:
+    case paxos::Proposer::Phase::accepting:
+      break;
+  }
+}
+
+/// Waits a random time before the next voting round. With a fixed delay, two proposers could keep
+/// interrupting each other forever.
+void Proposal::pause() {
+  if (pause_timer_ != TimerId{}) return;
+  constexpr Backoff backoff{limits::epoch_round_pause_least, limits::epoch_round_pause_most};
+  const Duration longest = backoff.doubled(lost_rounds_++);
+  const auto wait = Duration{1 + random_.below(static_cast<std::uint64_t>(longest.count()))};
+  pause_timer_ = env_.timers.start(wait, [this] {
+    pause_timer_ = {};
+    if (!is_over() && proposer_.phase() == paxos::Proposer::Phase::idle) begin_round();
+  });
+}
+
+void Proposal::end(Outcome outcome) {
+  if (is_over()) return;
+  env_.timers.cancel(pause_timer_);
+  env_.timers.cancel(deadline_);
+  std::exchange(done_, nullptr)(std::move(outcome));
+}
+
+Result<void> Proposal::judge(const Epoch& decided) const {
+  if (options_.own == nullptr || decided == *options_.own) return {};
+  if (decided.number() == proposer_.slot().number) {
+    return fail(ErrorCode::refused, "epoch " + text(decided.number()) +
+                                        " was decided with another change, so this change was not "
+                                        "made; check the ring and run `plan` again");
+  }
+  const std::string moved_on = "the ring has changed to epoch " + text(decided.number());
+  if (!proposer_.may_win()) {
+    return fail(ErrorCode::refused, moved_on + ", and this change was not made; run `plan` again");
+  }
+  return fail(ErrorCode::unknown_outcome,
+              moved_on + "; check whether it contains this change before you run `plan` again");
+}
+
+Error Proposal::why_undecided() const {
+  const auto voters = proposer_.voters().size();
+  std::string words;
+  if (voters - silent_.size() <= voters / 2) {
+    words = std::to_string(silent_.size()) + " of the " + std::to_string(voters) +
+            " voters do not answer (";
+    for (const NodeId voter : silent_) {
+      words += (voter == *silent_.begin() ? "" : ", ") + short_name(voter);
+    }
+    words +=
+        "), and the ring cannot be changed without a majority of them; start them again, then try "
+        "again";
+    if (!last_refusal_.empty()) words += "; the last answer was: " + last_refusal_;
+  } else {
+    words =
+        "other nodes try to change the ring at the same time, and no change was decided; try again";
+  }
+  if (!proposer_.may_win()) return {.code = ErrorCode::unavailable, .message = std::move(words)};
+  return {
+      .code = ErrorCode::unknown_outcome,
+      .message = "the change may still be made, so check the ring before you try again; " + words};
+}
 
 void EpochDecisions::propose(std::shared_ptr<const Epoch> next, Decided done) {
   const auto& newest = seams_.members.epoch();

@@ -2,19 +2,94 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
+#include <set>
+#include <string>
 
+#include "base/address.h"
 #include "base/env/timers.h"
 #include "base/error.h"
 #include "base/log.h"
 #include "base/random.h"
-#include "node/control/epochs/proposal.h"
 #include "node/control/epochs/voting.h"
 #include "node/control/members/calls.h"
 #include "node/control/members/membership.h"
 #include "node/control/recovery/restore_check.h"
 #include "ring/epoch.h"
+#include "ring/paxos/proposer.h"
 
 namespace coterie {
+
+/// Asks the voters to decide one epoch. It sends them the messages of a paxos::Proposer, and
+/// retries failed rounds with randomized backoff. It finishes when an epoch is decided, or times
+/// out after limits::epoch_decision_most. Use it from one event loop only.
+class Proposal : public std::enable_shared_from_this<Proposal> {
+ public:
+  struct Environment {
+    Timers& timers;
+    Calls& calls;
+    Voting& voting;  ///< casts this node's own vote, if it is a voter
+  };
+  struct Options {
+    NodeId self;
+    paxos::Value base;  ///< the newest epoch that this node knows
+    /// The epoch to propose, or nullptr to just complete another node's proposal.
+    paxos::Value own;
+    /// Returns the address of a node's gossip door.
+    std::function<std::optional<Address>(NodeId)> address_of;
+  };
+  struct Outcome {
+    paxos::Value decided;  ///< the epoch that was decided; nullptr if this is not known
+    /// Says whether the proposed epoch was decided. Errors:
+    /// - refused: another epoch was decided in its place
+    /// - unavailable: no epoch was decided in time, and the proposed one never will be
+    /// - unknown_outcome: the proposed epoch may still be decided
+    Result<void> result;
+  };
+  /// Receives the result of the proposal. It is called exactly once.
+  using Done = std::move_only_function<void(Outcome)>;
+
+  Proposal(Environment environment, Options options, Random random, Done done);
+  ~Proposal();
+  Proposal(const Proposal&) = delete;
+  Proposal& operator=(const Proposal&) = delete;
+
+  /// Begins the first Paxos round. Call this once. A shared_ptr must own this object.
+  void start();
+  [[nodiscard]] bool is_over() const { return !done_; }
+
+ private:
+  void begin_round();
+  void ask_acceptances(const paxos::Accept& message);
+  /// Records whether the voter answered. If the proposal fails, its error message lists the voters
+  /// that did not.
+  void note(NodeId voter, const Result<paxos::Vote>& vote);
+  void on_promise(NodeId voter, const paxos::Ballot& ballot, Result<paxos::Vote> vote);
+  void on_accepted(NodeId voter, const paxos::Ballot& ballot, Result<paxos::Vote> vote);
+  /// Sends the voter the frame that `make` creates, and passes the answer to `then`.
+  void ask(NodeId voter, const Calls::MakeFrame& make,
+           std::move_only_function<void(Result<paxos::Vote>)> then);
+  void further();
+  void pause();
+  void end(Outcome outcome);
+  [[nodiscard]] Result<void> judge(const Epoch& decided) const;
+  [[nodiscard]] Error why_undecided() const;
+
+  Environment env_;
+  Options options_;
+  Random random_;
+  Done done_;
+  paxos::Proposer proposer_;
+  unsigned lost_rounds_ = 0;
+  // The voters that have not answered yet, or whose last answer was an error.
+  std::set<NodeId> silent_;
+  std::string last_refusal_;
+  // True if `last_refusal_` holds a voter's explicit refusal. Less informative errors, such as
+  // timeouts, then do not overwrite it.
+  bool has_refused_ = false;
+  TimerId pause_timer_;
+  TimerId deadline_;
+};
 
 /// Proposes epochs to the voters, one at a time. Also completes a proposal that another node has
 /// left unfinished.
