@@ -9,7 +9,6 @@
 
 #include "storage/engine/checkpoint_schedule.h"
 #include "storage/engine/checkpointer.h"
-#include "storage/engine/compactor.h"
 #include "storage/engine/damaged_partitions.h"
 #include "storage/engine/log_store_options.h"
 #include "storage/engine/merger.h"
