@@ -3,23 +3,87 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/epoll.h>
+#include <sys/eventfd.h>
 #include <sys/socket.h>
 
 #include <cerrno>
 #include <chrono>
+#include <condition_variable>
+#include <mutex>
 #include <optional>
 #include <span>
+#include <stop_token>
 #include <thread>
 #include <utility>
 #include <vector>
 
-#include "bench/floor/floor_log.h"
+#include "base/env/posix/file_descriptor.h"
 #include "bench/floor/floor_replica.h"
 #include "bench/machine/probe.h"
 #include "bench/machine/socket_pairs.h"
+#include "bench/machine/synced_file.h"
 
 namespace coterie::bench {
 namespace {
+
+/// Writes and syncs one batch at a time, on a thread of its own.
+class FloorLog {
+ public:
+  explicit FloorLog(SyncedFile file);
+
+  /// Returns a descriptor that becomes readable when the batch is done.
+  [[nodiscard]] int descriptor() const { return done_.get(); }
+  [[nodiscard]] bool is_busy() const { return is_busy_; }
+  /// Starts to write a batch, which must not be empty. The log must not be busy.
+  void start(std::string batch);
+  /// Returns the outcome of the batch. Call it when descriptor() is readable.
+  [[nodiscard]] Result<void> finish();
+
+ private:
+  void work(const std::stop_token& stop);
+
+  SyncedFile file_;
+  FileDescriptor done_;
+  bool is_busy_ = false;
+  std::mutex mutex_;  // guards batch_ and outcome_
+  std::condition_variable_any has_batch_;
+  std::string batch_;
+  Result<void> outcome_;
+  std::jthread thread_;
+};
+
+FloorLog::FloorLog(SyncedFile file)
+    : file_(std::move(file)),
+      done_(::eventfd(0, EFD_CLOEXEC)),
+      thread_([this](const std::stop_token& stop) { work(stop); }) {}
+
+void FloorLog::start(std::string batch) {
+  is_busy_ = true;
+  {
+    const std::scoped_lock lock(mutex_);
+    batch_ = std::move(batch);
+  }
+  has_batch_.notify_one();
+}
+
+Result<void> FloorLog::finish() {
+  eventfd_t count = 0;
+  ::eventfd_read(done_.get(), &count);
+  is_busy_ = false;
+  const std::scoped_lock lock(mutex_);
+  return outcome_;
+}
+
+void FloorLog::work(const std::stop_token& stop) {
+  while (true) {
+    {
+      std::unique_lock lock(mutex_);
+      if (!has_batch_.wait(lock, stop, [this] { return !batch_.empty(); })) return;
+      outcome_ = file_.append(std::exchange(batch_, {}));
+    }
+    ::eventfd_write(done_.get(), 1);
+  }
+}
 
 class FloorNode {
  public:
