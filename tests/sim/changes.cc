@@ -1,12 +1,11 @@
 #include "tests/sim/changes.h"
 
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <set>
 #include <utility>
 
-#include "ring/plan/members.h"
-#include "ring/plan/plan.h"
 #include "ring/transition/entries.h"
 
 namespace coterie::sim {
@@ -51,13 +50,22 @@ Changes::Wish Changes::draw_wish(Random& random) {
 Changes::Changes(std::uint64_t seed)
     : seed_(seed),
       random_(seed ^ 0x6d6f7665),
-      wish_(draw_wish(random_)),
+      goal_{.wish = draw_wish(random_)},
       is_sloppy_(random_.chance(0.25)),
       uses_interval_(random_.chance(0.3)),
       writes_all_(!is_sloppy_ && random_.chance(0.2)),
-      has_restores_(wish_ != Wish::remove && wish_ != Wish::replace_dead && random_.chance(0.5)),
+      has_restores_(goal_.wish != Wish::remove && goal_.wish != Wish::replace_dead &&
+                    random_.chance(0.5)),
       cluster_(seed, draw_cluster()),
-      watch_(cluster_) {
+      watch_(cluster_),
+      operators_(goal_, {.cluster = cluster_,
+                         .watch = watch_,
+                         .random = random_,
+                         .tally = tally_,
+                         .bad = bad_,
+                         .running_member = [this] { return some_member(true); },
+                         .crash = std::bind_front(&Changes::crash, this),
+                         .run_until = std::bind_front(&Changes::run_until, this)}) {
   Workload::Settings settings;
   settings.keys = static_cast<std::size_t>(20 + random_.below(120));
   settings.value_bytes_most = random_.chance(0.2) ? 20000 : 300;
@@ -65,10 +73,10 @@ Changes::Changes(std::uint64_t seed)
   // A power loss may take writes to interval buckets. Only some runs use such buckets, so that the
   // others can check every write.
   settings.uses_interval = uses_interval_;
-  if (new_replicas_ != 0) {
+  if (goal_.new_replicas != 0) {
     // The oracles know only the first number of copies, so they could not judge other quorums.
     settings.own_quorum = 0;
-    history_.w_after_resize = new_replicas_ / 2 + 1;
+    history_.w_after_resize = goal_.new_replicas / 2 + 1;
   }
   workload_ = std::make_unique<Workload>(cluster_, history_, settings);
   if (seed >= first_with_registers) {
@@ -101,33 +109,34 @@ Cluster::Settings Changes::draw_cluster() {
 void Changes::draw_resize(Cluster::Settings& settings) {
   settings.nodes += static_cast<std::size_t>(random_.below(2));
   // A majority survives the loss of a node only if there are three copies.
-  const std::uint64_t least = wish_ == Wish::remove || wish_ == Wish::replace_dead ? 3 : 1;
+  const std::uint64_t least =
+      goal_.wish == Wish::remove || goal_.wish == Wish::replace_dead ? 3 : 1;
   settings.replicas = static_cast<std::uint32_t>(least + random_.below(settings.nodes - least));
-  new_replicas_ = static_cast<std::uint32_t>(1 + random_.below(settings.nodes - 2));
-  if (new_replicas_ >= settings.replicas) ++new_replicas_;
-  if (std::min(settings.replicas, new_replicas_) < 3) has_restores_ = false;
+  goal_.new_replicas = static_cast<std::uint32_t>(1 + random_.below(settings.nodes - 2));
+  if (goal_.new_replicas >= settings.replicas) ++goal_.new_replicas;
+  if (std::min(settings.replicas, goal_.new_replicas) < 3) has_restores_ = false;
 }
 
 std::optional<Violation> Changes::run() {
   choose();
   for (auto* node : members()) start(*node);
   become_alike();
-  if (leaver_ != nullptr) leaver_id_ = leaver_->id();
+  if (goal_.leaver != nullptr) goal_.leaver_id = goal_.leaver->id();
   if (registers_) registers_->start();
   write();
   if (!bad_ && random_.chance(0.8)) workload_->start();
-  const bool is_dead = wish_ == Wish::remove || wish_ == Wish::replace_dead;
+  const bool is_dead = goal_.wish == Wish::remove || goal_.wish == Wish::replace_dead;
   if (!bad_ && is_dead) lose_for_good();
-  if (newcomer_ != nullptr) start(*newcomer_);
+  if (goal_.newcomer != nullptr) start(*goal_.newcomer);
   for (int round = 0; round < rounds_most && !bad_; ++round) {
     draw_aims();
     if (round > 0) aims_.clear();
-    open();
+    operators_.open();
     if (!bad_) trouble(round == 0 ? draw(random_, 2s, 12s) : 1s);
     settle();
-    if (bad_ || is_fulfilled()) break;
+    if (bad_ || operators_.is_fulfilled()) break;
   }
-  if (!bad_ && !is_fulfilled()) bad_ = {"progress", "what people want is not done"};
+  if (!bad_ && !operators_.is_fulfilled()) bad_ = {"progress", "what people want is not done"};
   workload_->stop();
   if (registers_) registers_->stop();
   if (!bad_) let_hints_go();
@@ -150,12 +159,12 @@ void Changes::choose() {
   if (is_sloppy_) ++tally_["sloppy"];
   if (uses_interval_) ++tally_["interval"];
   if (writes_all_) ++tally_["R=1"];
-  if (wish_ == Wish::join || wish_ == Wish::replace || wish_ == Wish::replace_dead) {
-    newcomer_ = &cluster_.add_node();
+  if (goal_.wish == Wish::join || goal_.wish == Wish::replace || goal_.wish == Wish::replace_dead) {
+    goal_.newcomer = &cluster_.add_node();
   }
-  const auto initial = nodes.size() - (newcomer_ == nullptr ? 0 : 1);
-  if (wish_ != Wish::shuffle && wish_ != Wish::join) {
-    leaver_ = nodes[static_cast<std::size_t>(random_.below(initial))].get();
+  const auto initial = nodes.size() - (goal_.newcomer == nullptr ? 0 : 1);
+  if (goal_.wish != Wish::shuffle && goal_.wish != Wish::join) {
+    goal_.leaver = nodes[static_cast<std::size_t>(random_.below(initial))].get();
   }
 }
 
@@ -179,7 +188,7 @@ void Changes::write() {
   if (bad_ || !has_restores_) return;
   // Any member may be restored later, even a voter, but not the node that leaves.
   auto all = members();
-  std::erase(all, leaver_);
+  std::erase(all, goal_.leaver);
   forgetful_.node = all[static_cast<std::size_t>(random_.below(all.size()))];
   forgetful_.copy = forgetful_.node->copy();
 }
@@ -217,14 +226,14 @@ void Changes::trouble(Duration time) {
     const bool is_early = world.now() < begin + early;
     if (has_crashes && random_.chance(is_early ? 0.05 : 0.15)) crash_some();
     if (forgetful_.copy && random_.chance(0.1)) make_forget();
-    if (has_people && random_.chance(is_early ? 0.15 : 0.2)) interfere();
+    if (has_people && random_.chance(is_early ? 0.15 : 0.2)) operators_.interfere();
     const bool is_short = is_early || random_.chance(0.5);
     run_for(is_short ? draw(random_, 1ms, is_early ? 10ms : 100ms) : draw(random_, 100ms, 2s));
     start_some(is_early ? 0.05 : 0.4);
     // A new, empty node may start at the address of the dead one. The other nodes must not confuse
     // the two.
-    if (is_dead_ && leaver_->is_gone() && !leaver_->is_up() && random_.chance(0.1)) {
-      if (!leaver_->start()) bad_ = {"progress", "a stranger does not start"};
+    if (goal_.is_dead && goal_.leaver->is_gone() && !goal_.leaver->is_up() && random_.chance(0.1)) {
+      if (!goal_.leaver->start()) bad_ = {"progress", "a stranger does not start"};
     }
     start_removed();
   }
@@ -240,19 +249,14 @@ void Changes::settle() {
     if (bad_) return;
     start_removed();
     const auto epoch = watch_.newest();
-    take_out();
+    operators_.take_out();
     if (epoch->changes().empty() && watch_.newest() == epoch) return;
-    if (!epoch->changes().empty() && epoch->changes().front().is_paused) {
-      auto contents = transition::following(*epoch);
-      if (transition::pause_change(contents, epoch->changes().front().id, false)) {
-        propose(*some_member(true), std::move(contents), "");
-      }
-    }
-    if (is_dead_) declare_dead();
+    operators_.resume(*epoch);
+    if (goal_.is_dead) operators_.declare_dead();
     // After a power loss, a copy must be compared with others before it is trusted. If an owner is
     // dead, too few others may be left for that. An operator then accepts that writes may be lost.
     for (auto* node : members()) {
-      if (!is_dead_ || !node->is_ready() || !node->accept_doubts()) continue;
+      if (!goal_.is_dead || !node->is_ready() || !node->accept_doubts()) continue;
       history_.is_loss_accepted = true;
     }
     run_for(500ms);
@@ -277,7 +281,7 @@ void Changes::judge(std::uint64_t id) {
   } else if (moved == 0) {
     ++tally_["aborted"];
     if (opening->is_resizing()) ++tally_["resizes aborted"];
-    has_aborted_ = true;
+    goal_.has_aborted = true;
   } else {
     bad_ = {"one change", std::to_string(moved) + " of its partitions have changed"};
   }
@@ -308,28 +312,30 @@ void Changes::let_hints_go() {
 void Changes::come_back() {
   static constexpr const char* wishes[] = {"shuffled", "joined",        "left",
                                            "replaced", "replaced dead", "removed"};
-  if (!has_aborted_ || is_dead_) ++tally_[wishes[static_cast<std::size_t>(wish_)]];
+  if (!goal_.has_aborted || goal_.is_dead) ++tally_[wishes[static_cast<std::size_t>(goal_.wish)]];
   for (const auto& node : cluster_.nodes()) {
     if (!node->is_ready()) continue;
     for (std::uint16_t i = 0; i < node->shards(); ++i) {
       tally_["streamed"] += node->status(ShardIndex{i}).streams.records;
     }
   }
-  const bool is_out = leaver_ != nullptr && watch_.newest()->member(leaver_id_) == nullptr;
-  if (!is_out || leaver_->is_gone() || random_.chance(0.3)) return;
+  const bool is_out =
+      goal_.leaver != nullptr && watch_.newest()->member(goal_.leaver_id) == nullptr;
+  if (!is_out || goal_.leaver->is_gone() || random_.chance(0.3)) return;
   const bool is_deaf = random_.chance(0.5);
-  if (leaver_->is_up() && (is_deaf || random_.chance(0.5))) crash(*leaver_);
+  if (goal_.leaver->is_up() && (is_deaf || random_.chance(0.5))) crash(*goal_.leaver);
   if (is_deaf) {
-    cluster_.network().block_port(leaver_->index(), leaver_->config().doors.gossip.port);
+    cluster_.network().block_port(goal_.leaver->index(), goal_.leaver->config().doors.gossip.port);
   }
-  is_dead_ = false;
-  start(*leaver_);
-  if (is_deaf && run_until([this] { return leaver_->is_ready(); }, 5s)) ++tally_["came back deaf"];
+  goal_.is_dead = false;
+  start(*goal_.leaver);
+  if (is_deaf && run_until([this] { return goal_.leaver->is_ready(); }, 5s))
+    ++tally_["came back deaf"];
   ++tally_["came back"];
   const auto before = history_.operations.size();
   for (int turn = 0; turn < 4 && !bad_; ++turn) {
     for (KeyIndex key = 0; key < history_.keys.size() && !bad_; key += 4) {
-      issue(random_.chance(0.5) ? OperationKind::get : OperationKind::put, key, *leaver_);
+      issue(random_.chance(0.5) ? OperationKind::get : OperationKind::put, key, *goal_.leaver);
       run_for(draw(random_, 0ms, 50ms));
     }
     run_for(500ms);
@@ -337,14 +343,14 @@ void Changes::come_back() {
   run_until([this] { return workload_->is_idle(); }, idle_bound);
   for (auto index = before; index < history_.operations.size(); ++index) {
     const auto& operation = history_.operations[index];
-    if (operation.outcome != Outcome::done || operation.node != leaver_->index()) continue;
+    if (operation.outcome != Outcome::done || operation.node != goal_.leaver->index()) continue;
     ++tally_["passed on by one taken out"];
     // A node that has left may pass requests on to the owners until its shards have ended. One that
     // was removed as dead may take itself for an owner. The other nodes must not help it to reach a
     // quorum.
-    const bool was_dead = wish_ == Wish::remove || wish_ == Wish::replace_dead;
+    const bool was_dead = goal_.wish == Wish::remove || goal_.wish == Wish::replace_dead;
     if (was_dead && operation.quorum >= cluster_.replicas() / 2 + 1) {
-      bad_ = {"removed means removed", leaver_->name() + " served a request"};
+      bad_ = {"removed means removed", goal_.leaver->name() + " served a request"};
     }
   }
 }
@@ -396,27 +402,27 @@ void Changes::note_damage() {
 
 /// Crashes the node that leaves, and never brings its data back.
 void Changes::lose_for_good() {
-  crash(*leaver_);
-  is_dead_ = true;
+  crash(*goal_.leaver);
+  goal_.is_dead = true;
   note_damage();
   if (random_.chance(0.5)) {
     // The next start at this address is a new node without data.
-    tell(leaver_->name() + " is wiped");
+    tell(goal_.leaver->name() + " is wiped");
     ++tally_["wiped"];
-    leaver_->wipe();
+    goal_.leaver->wipe();
   }
 }
 
 /// Starts the dead node by mistake while a change is removing it. If no change removes it any more,
 /// this crashes the node again.
 void Changes::start_removed() {
-  if (!is_dead_ || leaver_->is_gone() || watch_.newest() == nullptr) return;
-  const bool is_removed = transition::is_removed(*watch_.newest(), leaver_id_);
-  if (is_removed && !leaver_->is_up() && random_.chance(0.1)) {
+  if (!goal_.is_dead || goal_.leaver->is_gone() || watch_.newest() == nullptr) return;
+  const bool is_removed = transition::is_removed(*watch_.newest(), goal_.leaver_id);
+  if (is_removed && !goal_.leaver->is_up() && random_.chance(0.1)) {
     ++tally_["started though removed"];
-    if (!leaver_->start()) bad_ = {"progress", "a removed node does not start"};
-  } else if (!is_removed && leaver_->is_up()) {
-    crash(*leaver_);
+    if (!goal_.leaver->start()) bad_ = {"progress", "a removed node does not start"};
+  } else if (!is_removed && goal_.leaver->is_up()) {
+    crash(*goal_.leaver);
     note_damage();
   }
 }
@@ -453,190 +459,8 @@ void Changes::make_forget() {
   }
 }
 
-/// Returns the epoch that begins the wanted change, or nullopt if no plan can be made. `bad_` then
-/// has the reason.
-std::optional<EpochContents> Changes::wanted(const Epoch& base) {
-  const auto newcomer = [this] {
-    return Member{.id = newcomer_->id(), .address = newcomer_->config().doors.gossip.text()};
-  };
-  std::vector<plan::StagedChange> staged;
-  switch (wish_) {
-    case Wish::shuffle:
-      if (new_replicas_ == 0) return shuffled(base);
-      break;
-    case Wish::join:
-      if (base.member(newcomer_->id()) == nullptr) staged = {plan::Join{.member = newcomer()}};
-      break;
-    case Wish::leave:
-      staged = {plan::Leave{.node = leaver_id_}};
-      break;
-    case Wish::remove:
-      staged = {plan::Remove{.node = leaver_id_}};
-      break;
-    case Wish::replace:
-    case Wish::replace_dead:
-      // If a replacement was aborted, the new node is already a member, but has no partitions. It
-      // is then enough to take out the other node.
-      if (base.member(newcomer_->id()) == nullptr) {
-        staged = {plan::Replace{
-            .node = leaver_id_, .by = newcomer(), .is_dead = wish_ == Wish::replace_dead}};
-      } else if (wish_ == Wish::replace) {
-        staged = {plan::Leave{.node = leaver_id_}};
-      } else {
-        staged = {plan::Remove{.node = leaver_id_}};
-      }
-      break;
-  }
-  if (new_replicas_ != 0) staged.emplace_back(plan::Replicas{.count = new_replicas_});
-  auto planned = plan::make_plan(base, staged, {});
-  if (!planned) {
-    bad_ = {"plan", planned.error().message};
-    return std::nullopt;
-  }
-  return planned->next.contents();
-}
-
-void Changes::open() {
-  auto* node = some_member(true);
-  if (node == nullptr || !node->is_ready()) return;
-  auto contents = wanted(*node->view()->epoch);
-  if (!contents) return;
-  if (random_.chance(0.4)) return compete(*node, *contents);
-  const bool crashes = random_.chance(0.15);
-  propose(*node, *std::move(contents), "");
-  if (!crashes) return run_for(draw(random_, 0ms, 10ms));
-  // The node that proposes the change crashes just before or just after the decision.
-  const auto number = watch_.newest()->number();
-  run_for(draw(random_, 0ms, 3ms));
-  ++tally_[watch_.newest()->number() == number ? "crashes before open" : "crashes after open"];
-  crash(*node);
-}
-
-/// Two operators ask two nodes for different changes at once. Only one of the changes may be
-/// decided.
-void Changes::compete(SimNode& one, const EpochContents& contents) {
-  auto* other = some_member(true);
-  if (other == nullptr || other == &one || !other->is_ready() ||
-      other->view()->epoch->number() != one.view()->epoch->number()) {
-    return propose(one, contents, "");
-  }
-  struct Said {
-    int decided = 0;
-    int refused = 0;
-    int unknown = 0;
-  };
-  auto said = std::make_shared<Said>();
-  const auto hears = [said](const Result<void>& result) {
-    if (result) ++said->decided;
-    if (!result && result.error().code == ErrorCode::refused) ++said->refused;
-    if (!result && result.error().code != ErrorCode::refused) ++said->unknown;
-  };
-  auto theirs = Epoch::make(shuffled(*other->view()->epoch));
-  auto ours = Epoch::make(contents);
-  if (!theirs || !ours) {
-    bad_ = {"valid", (theirs ? ours : theirs).error().message};
-    return;
-  }
-  const bool are_equal = theirs->hash() == ours->hash();
-  tell(one.name() + " and " + other->name() + " are asked for different changes at once");
-  one.propose(std::make_shared<const Epoch>(*std::move(ours)), hears);
-  other->propose(std::make_shared<const Epoch>(*std::move(theirs)), hears);
-  run_until([said] { return said->decided + said->refused + said->unknown == 2; }, 5s);
-  if (said->decided > 1 && !are_equal) bad_ = {"one epoch", "both proposers were told yes"};
-  if (said->decided == 1 && said->refused == 1) ++tally_["one of two proposers refused"];
-}
-
-void Changes::propose(SimNode& node, EpochContents contents, std::string what) {
-  auto next = Epoch::make(std::move(contents));
-  if (!next) {
-    bad_ = {"valid", next.error().message};
-    return;
-  }
-  if (!node.is_ready()) return;
-  node.propose(std::make_shared<const Epoch>(*std::move(next)),
-               [this, what = std::move(what)](const Result<void>& result) {
-                 if (!what.empty()) ++tally_[what + (result ? ", decided" : ", refused")];
-               });
-}
-
-/// Lets an operator pause, resume or abort the change. At the same time, the nodes may be proposing
-/// its next stage.
-void Changes::interfere() {
-  auto* node = some_member(true);
-  if (node == nullptr || !node->is_ready() || node->view()->epoch->changes().empty()) return;
-  if (!random_.chance(0.5)) return abort_now();
-  const auto epoch = node->view()->epoch;
-  auto contents = transition::following(*epoch);
-  const Change& change = epoch->changes().front();
-  if (transition::pause_change(contents, change.id, !change.is_paused)) {
-    propose(*node, std::move(contents), "");
-  }
-}
-
-void Changes::abort_now() {
-  auto* node = some_member(true);
-  if (node == nullptr || !node->is_ready() || node->view()->epoch->changes().empty()) return;
-  const auto epoch = node->view()->epoch;
-  auto contents = transition::following(*epoch);
-  const auto change = epoch->changes().front().id;
-  if (!transition::take_step(contents, change, transition::Step::abort)) return;
-  const bool is_race = watch_.is_ready(epoch->changes().front());
-  propose(*node, std::move(contents), is_race ? "aborts against a cut-over" : "");
-  if (!random_.chance(0.2)) return;
-  ++tally_["crashes before aborting"];
-  crash(*node);
-}
-
-/// Takes the leaving node out of the members when it owns nothing any more.
-void Changes::take_out() {
-  const auto& epoch = *watch_.newest();
-  const bool goes = wish_ == Wish::leave || wish_ == Wish::remove || wish_ == Wish::replace ||
-                    wish_ == Wish::replace_dead;
-  if (!goes || epoch.member(leaver_id_) == nullptr || !epoch.changes().empty()) return;
-  if (!epoch.partitions_of(leaver_id_).empty()) return;
-  auto contents = transition::following(epoch);
-  const NodeId leaver = leaver_id_;
-  if (!plan::settle_members(contents, std::span(&leaver, 1))) return;
-  if (auto* node = some_member(true)) propose(*node, std::move(contents), "");
-  run_for(500ms);
-}
-
-/// Marks the dead node as removed in all changes. Otherwise a change that began before the death
-/// would wait for this node's fence.
-void Changes::declare_dead() {
-  auto contents = transition::following(*watch_.newest());
-  bool is_news = false;
-  for (Change& change : contents.changes) {
-    const auto place = std::ranges::lower_bound(change.removed, leaver_id_);
-    if (place != change.removed.end() && *place == leaver_id_) continue;
-    change.removed.insert(place, leaver_id_);
-    is_news = true;
-  }
-  if (!is_news) return;
-  ++tally_["declared dead meanwhile"];
-  if (auto* node = some_member(true)) propose(*node, std::move(contents), "");
-}
-
-bool Changes::is_fulfilled() const {
-  const auto& epoch = *watch_.newest();
-  if (!epoch.changes().empty()) return false;
-  if (has_aborted_ && !is_dead_) return true;
-  switch (wish_) {
-    case Wish::shuffle:
-      return new_replicas_ == 0 || epoch.replicas() == new_replicas_;
-    case Wish::join:
-      return !epoch.partitions_of(newcomer_->id()).empty();
-    case Wish::leave:
-    case Wish::replace:
-    case Wish::remove:
-    case Wish::replace_dead:
-      break;
-  }
-  return epoch.member(leaver_id_) == nullptr;
-}
-
 void Changes::start(SimNode& node) {
-  if (node.is_up() || (is_dead_ && &node == leaver_)) return;
+  if (node.is_up() || (goal_.is_dead && &node == goal_.leaver)) return;
   if (!node.start()) bad_ = {"progress", node.name() + " does not start"};
 }
 
@@ -715,7 +539,7 @@ void Changes::look_closely() {
   // propose the next stage.
   if (is_abort && !random_.chance(0.05)) return;
   aims_.erase(aim);
-  if (is_abort) return abort_now();
+  if (is_abort) return operators_.abort_now();
   auto* node = some_member(true);
   if (node == nullptr) return;
   ++tally_[std::string("crashes before ") + name_of(next)];
@@ -726,8 +550,8 @@ void Changes::look_closely() {
 /// removes it as dead.
 bool Changes::must_not_serve(const SimNode& node) const {
   if (&node == forgetful_.node) return forgetful_.is_put_back && node.begun_anew() == 0;
-  return is_dead_ && &node == leaver_ && watch_.newest() != nullptr &&
-         transition::is_removed(*watch_.newest(), leaver_id_);
+  return goal_.is_dead && &node == goal_.leaver && watch_.newest() != nullptr &&
+         transition::is_removed(*watch_.newest(), goal_.leaver_id);
 }
 
 /// Reports a violation if a node serves for too long, although another node knows that it must not.
@@ -738,7 +562,7 @@ void Changes::look_at_banned() {
             forgetful_.node->name() + " does not"};
   }
   banned_.answers = answers;
-  const SimNode* one = forgetful_.node == nullptr ? leaver_ : forgetful_.node;
+  const SimNode* one = forgetful_.node == nullptr ? goal_.leaver : forgetful_.node;
   if (one == nullptr || !must_not_serve(*one) || !one->is_ready()) {
     banned_.serving_since.reset();
     return;
@@ -746,7 +570,8 @@ void Changes::look_at_banned() {
   const Instant now = cluster_.world().now();
   const auto knows = [this, one](const SimNode* node) {
     return node != one && node->is_ready() &&
-           (one == forgetful_.node || transition::is_removed(*node->view()->epoch, leaver_id_));
+           (one == forgetful_.node ||
+            transition::is_removed(*node->view()->epoch, goal_.leaver_id));
   };
   if (!banned_.serving_since || std::ranges::none_of(members(), knows)) banned_.serving_since = now;
   if (now < *banned_.serving_since + serves_most) return;
@@ -773,8 +598,8 @@ void Changes::draw_aims() {
 std::vector<SimNode*> Changes::members() const {
   std::vector<SimNode*> out;
   for (const auto& node : const_cast<Cluster&>(cluster_).nodes()) {
-    const bool is_gone = is_dead_ && node.get() == leaver_;
-    const bool is_in = watch_.newest() == nullptr ? node.get() != newcomer_
+    const bool is_gone = goal_.is_dead && node.get() == goal_.leaver;
+    const bool is_in = watch_.newest() == nullptr ? node.get() != goal_.newcomer
                                                   : watch_.newest()->member(node->id()) != nullptr;
     if (is_in && !is_gone) out.push_back(node.get());
   }

@@ -7,12 +7,11 @@
 #include <string>
 #include <vector>
 
-#include "ring/plan/staged.h"
+#include "tests/sim/change_operators.h"
 #include "tests/sim/nodes/cluster.h"
 #include "tests/sim/oracles/epoch_watch.h"
 #include "tests/sim/oracles/oracles.h"
 #include "tests/sim/register_clients.h"
-#include "tests/sim/shuffled_owners.h"
 #include "tests/sim/tally.h"
 #include "tests/sim/workload.h"
 
@@ -34,8 +33,7 @@ class Changes {
   [[nodiscard]] const Tally& tally() const { return tally_; }
 
  private:
-  /// The kind of change that the operators want.
-  enum class Wish : std::uint8_t { shuffle, join, leave, replace, replace_dead, remove };
+  using Wish = ChangeGoal::Wish;
   /// A moment at which the test crashes a node: just before or just after the change enters a
   /// stage.
   struct Aim {
@@ -62,23 +60,11 @@ class Changes {
   void read_all();
   void judge_registers();
 
-  // What operators do to the ring and to the nodes.
+  // Losses of nodes and of their data.
   void note_damage();
   void lose_for_good();
   void start_removed();
   void make_forget();
-  [[nodiscard]] std::optional<EpochContents> wanted(const Epoch& base);
-  [[nodiscard]] EpochContents shuffled(const Epoch& base) {
-    return with_shuffled_owners(base, is_dead_ ? leaver_id_ : NodeId{}, random_);
-  }
-  void open();
-  void compete(SimNode& one, const EpochContents& contents);
-  void interfere();
-  void abort_now();
-  void take_out();
-  void declare_dead();
-  void propose(SimNode& node, EpochContents contents, std::string what);
-  [[nodiscard]] bool is_fulfilled() const;
 
   // Starts and crashes of nodes at chosen moments.
   void start(SimNode& node);
@@ -97,12 +83,11 @@ class Changes {
 
   std::uint64_t seed_;
   Random random_;
-  Wish wish_;
+  ChangeGoal goal_;
   bool is_sloppy_ = false;
   bool uses_interval_ = false;
   bool writes_all_ = false;  // all buckets have W = N and R = 1
   bool has_restores_ = false;
-  std::uint32_t new_replicas_ = 0;  // the number of copies that the operators want; 0: no other
   Cluster cluster_;
   EpochWatch watch_;
   History history_;
@@ -110,10 +95,6 @@ class Changes {
   std::unique_ptr<RegisterClients> registers_;  // null without a linearizable bucket
   std::map<KeyIndex, OperationIndex> last_;
 
-  SimNode* leaver_ = nullptr;    // the node that the change takes out, or null
-  NodeId leaver_id_;             // stays the same if the node is wiped and gets a new id
-  SimNode* newcomer_ = nullptr;  // the node that the change adds, or null
-  bool is_dead_ = false;         // the leaver has crashed for good
   /// The node that loses data: it gets an old data directory or an empty one.
   struct Forgetful {
     SimNode* node = nullptr;
@@ -134,9 +115,9 @@ class Changes {
   Banned banned_;
   std::vector<Aim> aims_;
   Instant looked_;
-  bool has_aborted_ = false;  // a change was aborted and had no effect
   std::optional<Violation> bad_;
   Tally tally_;
+  ChangeOperators operators_;
 };
 
 }  // namespace coterie::sim

@@ -1,5 +1,5 @@
 sim_cluster_lib = static_library('coterie_sim_cluster',
-  'beside.cc', 'changes.cc', 'register_clients.cc',
+  'beside.cc', 'change_operators.cc', 'changes.cc', 'register_clients.cc',
   'simulation.cc', 'transaction_clients.cc', 'workload.cc',
   'autopilot/load.cc',
   'faults/fault_kinds.cc', 'faults/key_rotations.cc', 'faults/nemesis.cc',
