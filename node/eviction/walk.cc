@@ -9,6 +9,9 @@
 
 namespace coterie::eviction {
 
+Walk::Walk(Shard& shard, Visitor& visitor)
+    : shard_(shard), visitor_(visitor), walker_({shard.clock(), shard.timers(), shard.store()}) {}
+
 void Walk::set_partitions(const std::vector<PartitionId>& partitions) {
   if (std::ranges::equal(stops_, partitions, {}, &Stop::partition)) return;
   if (partition_ && !std::ranges::binary_search(partitions, *partition_)) leave(false);
@@ -19,21 +22,13 @@ void Walk::set_partitions(const std::vector<PartitionId>& partitions) {
 std::size_t Walk::step(std::size_t records) {
   records_left_ = records;
   is_paused_ = false;
-  while (records_left_ > 0 && !is_paused_ && !is_fetching_ && (partition_ || enter_next())) {
+  while (records_left_ > 0 && !is_paused_ && !walker_.is_reading_ahead() &&
+         (partition_ || enter_next())) {
     if (unread_.empty()) {
       leave(true);
-      continue;
+    } else {
+      walker_.read_ahead({next_page()}, [this] { read_page(); });
     }
-    is_fetching_ = true;
-    shard_.parked().when_at_hand({.key = unread_.back().from,
-                                  .to = unread_.back().to,
-                                  .records = records_left_ + 1,
-                                  .bytes = limits::range_scan_bytes,
-                                  .detail = Detail::outline},
-                                 lifeline_.guard([this] {
-                                   is_fetching_ = false;
-                                   if (partition_) read_page();
-                                 }));
   }
   return records - records_left_;
 }
@@ -54,24 +49,28 @@ bool Walk::enter_next() {
   return false;
 }
 
+Wanted Walk::next_page() const {
+  return {.key = unread_.back().from,
+          .to = unread_.back().to,
+          .records = records_left_ + 1,
+          .detail = Detail::outline};
+}
+
 void Walk::read_page() {
-  KeyRange& range = unread_.back();
+  if (!partition_) return;
   const auto spend = [this](std::size_t records) {
     records_left_ -= std::min(records_left_, records);
   };
-  Bytes next;
-  const auto visit = [&](BytesView key, BytesView record) {
+  const auto next = walk_page(shard_.store(), next_page(), [&](BytesView key, BytesView record) {
     spend(cost_in_records(record.size()));
     is_paused_ = !visitor_.visit(*partition_, key, record);
-    if (is_paused_ || records_left_ == 0) next = Bytes(key) + '\0';
-    return next.empty();
-  };
-  const auto read =
-      shard_.store().skim(Detail::outline, Space::records, range.from, range.to, visit);
+    return is_paused_ || records_left_ == 0 ? Visit::stop_after : Visit::go_on;
+  });
   spend(scan_start_records);
-  range.from = std::move(next);
-  if (range.from.empty()) unread_.pop_back();
-  if (!read || unread_.empty()) leave(read.has_value());
+  if (!next) return leave(false);
+  unread_.back().from = *next;
+  if (next->empty()) unread_.pop_back();
+  if (unread_.empty()) leave(true);
 }
 
 void Walk::leave(bool is_whole) {

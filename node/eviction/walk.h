@@ -7,8 +7,8 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "base/instant.h"
-#include "base/lifeline.h"
 #include "storage/records/key.h"
+#include "storage/walker.h"
 
 namespace coterie {
 class Shard;
@@ -21,8 +21,8 @@ namespace coterie::eviction {
   return 1 + bytes / 2048;
 }
 
-/// Reads the records of some partitions in turn, a few in each step. Records that are not in memory
-/// are fetched first. Used by the shard's thread.
+/// Leads a Walker through some partitions in turn. The caller sets the time and the budget of each
+/// step. Used by the shard's thread.
 class Walk {
  public:
   /// Its methods must not use the store.
@@ -45,7 +45,7 @@ class Walk {
   /// Beginning a scan costs about as much as reading this many records.
   static constexpr std::size_t scan_start_records = 16;
 
-  Walk(Shard& shard, Visitor& visitor) : shard_(shard), visitor_(visitor) {}
+  Walk(Shard& shard, Visitor& visitor);
 
   /// `partitions` must be sorted.
   void set_partitions(const std::vector<PartitionId>& partitions);
@@ -61,6 +61,7 @@ class Walk {
   };
 
   [[nodiscard]] bool enter_next();
+  [[nodiscard]] Wanted next_page() const;
   void read_page();
   void leave(bool is_whole);
 
@@ -72,8 +73,7 @@ class Walk {
   std::vector<KeyRange> unread_;  // of that partition; the last one is read next
   std::size_t records_left_ = 0;  // in this step
   bool is_paused_ = false;        // true if the visitor has ended this step
-  bool is_fetching_ = false;
-  Lifeline lifeline_;
+  Walker walker_;
 };
 
 }  // namespace coterie::eviction

@@ -9,6 +9,7 @@
 #include "base/wire/feed_limits.h"
 #include "storage/records/key.h"
 #include "storage/records/record.h"
+#include "storage/walker.h"
 
 namespace coterie::feed {
 namespace {
@@ -343,15 +344,16 @@ Result<bool> NoteLogs::trim(Log& log, std::uint64_t excess_bytes, WallTime now) 
   const auto take = [&](BytesView key, BytesView value) {
     const auto stored = decode_note(key, value);
     const bool is_young = stored && stored->time_ms >= kept_from_ms;
-    if (is_young && head.dropped.bytes - log.head.dropped.bytes >= excess_bytes) return false;
+    if (is_young && head.dropped.bytes - log.head.dropped.bytes >= excess_bytes) {
+      return Visit::stop_before;
+    }
     early += is_young ? 1 : 0;
     head.dropped = stored ? stored->mark : Mark{name_in(key).number, 0, head.dropped.bytes};
     writes.push_back({.space = Space::hints, .key = Bytes(key)});
-    return writes.size() < limits::batch_writes;
+    return Visit::go_on;
   };
-  if (auto done = visit(store_, notes_from({log.id, head.dropped.number + 1}, 0), take); !done) {
-    return std::unexpected(done.error());
-  }
+  const Wanted page = notes_from({log.id, head.dropped.number + 1}, limits::batch_writes);
+  if (auto done = walk_page(store_, page, take); !done) return std::unexpected(done.error());
   if (writes.empty()) return false;
   if (head.dropped.number == log.last.number) head.dropped = log.last;
   writes.push_back(write_of_head(log.id, head));
@@ -367,14 +369,13 @@ Result<bool> NoteLogs::erase_ended() {
   const auto take = [&](BytesView key, BytesView /*value*/) {
     next.number = name_in(key).number;
     writes.push_back({.space = Space::hints, .key = Bytes(key)});
-    return writes.size() < limits::batch_writes;
+    return Visit::go_on;
   };
-  if (auto done = visit(store_, notes_from(next, 0), take); !done) {
-    return std::unexpected(done.error());
-  }
+  const auto rest = walk_page(store_, notes_from(next, limits::batch_writes), take);
+  if (!rest) return std::unexpected(rest.error());
   if (auto done = store_.append(writes); !done) return std::unexpected(done.error());
   ended_.back() = next;
-  if (writes.size() < limits::batch_writes) ended_.pop_back();
+  if (rest->empty()) ended_.pop_back();
   return true;
 }
 

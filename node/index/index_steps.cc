@@ -6,6 +6,7 @@
 
 #include "storage/counts/shard_counts.h"
 #include "storage/records/record.h"
+#include "storage/walker.h"
 
 namespace coterie::index {
 namespace {
@@ -53,7 +54,7 @@ Wanted IndexSteps::range_of_step(const KeptIndex& index) const {
     return {.space = Space::hints,
             .key = std::max(keys.from, progress.next_key),
             .to = std::move(keys.to),
-            .records = (is_erasing ? limits::batch_writes : limits::index_step_records) + 1,
+            .records = is_erasing ? limits::batch_writes : limits::index_step_records,
             .detail = is_erasing ? Detail::key : Detail::whole};
   }
   // Skip the partitions in which the bucket has no values. Expired values still count there.
@@ -66,32 +67,27 @@ Wanted IndexSteps::range_of_step(const KeptIndex& index) const {
   PartitionId first = partition_of_key(progress.next_key, partitions_);
   while (first.value + 1 < partitions_ && is_barren(first)) ++first.value;
   return {.key = std::max(range_of(first, partitions_).from, progress.next_key),
-          .records = limits::index_step_records + 1,
+          .records = limits::index_step_records,
           .detail = Detail::outline};
 }
 
 Result<IndexSteps::Batch> IndexSteps::read_batch(const KeptIndex& index) const {
-  const Wanted range = range_of_step(index);
   const Progress& progress = index.progress;
   Batch out;
-  std::size_t seen = 0;
   const auto visit = [&](BytesView key, BytesView value) {
-    if (++seen == range.records) {
-      out.next_key = key;
-      return false;
-    }
-    if (reads_records(progress.phase) && bucket_of_key(key) != progress.bucket) return true;
+    if (reads_records(progress.phase) && bucket_of_key(key) != progress.bucket) return Visit::go_on;
     if (progress.phase == Phase::weeding) {
-      if (section_of(key) == Section::secret) return true;
+      if (section_of(key) == Section::secret) return Visit::go_on;
       out.records.push_back(section_of(key) == Section::lists
                                 ? Bytes(key.substr(prefix_bytes))
                                 : key_in_entry(key, value, progress.bucket).value_or(""));
     }
     out.keys.emplace_back(key);
-    return true;
+    return Visit::go_on;
   };
-  const auto done = parts_.store.skim(range.detail, range.space, range.key, range.to, visit);
-  if (!done) return std::unexpected(done.error());
+  const auto next = walk_page(parts_.store, range_of_step(index), visit);
+  if (!next) return std::unexpected(next.error());
+  out.next_key = *next;
   return out;
 }
 

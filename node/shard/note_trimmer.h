@@ -6,10 +6,9 @@
 
 #include "base/limits.h"
 #include "base/wire/feed_limits.h"
-#include "node/common/alarm.h"
 #include "node/common/clamped_clock.h"
 #include "node/feed/note_logs.h"
-#include "node/service/parked_frames.h"
+#include "storage/walker.h"
 
 namespace coterie {
 
@@ -20,14 +19,15 @@ class NoteTrimmer {
   struct Parts {
     const ClampedClock& clock;
     Timers& timers;
-    const Store& store;
+    Store& store;
     feed::NoteLogs& notes;
-    ParkedFrames& parked;
   };
 
   NoteTrimmer(const Parts& parts, std::uint64_t room_bytes)
-      : parts_(parts), room_bytes_(room_bytes), alarm_(parts.clock, parts.timers, [this] {
-          parts_.parked.when_at_hand(parts_.notes.wanted_by_trim(), [this] { trim(); });
+      : parts_(parts),
+        room_bytes_(room_bytes),
+        walker_({parts.clock, parts.timers, parts.store}, [this] {
+          walker_.read_ahead({parts_.notes.wanted_by_trim()}, [this] { trim(); });
         }) {}
 
   /// Call this after each new epoch.
@@ -46,7 +46,7 @@ class NoteTrimmer {
     return room_on_full_disk_ ? limits::feed_trim_pause_on_full_disk : limits::feed_trim_pause;
   }
   void wake(Duration after) {
-    if (!parts_.notes.is_idle()) alarm_.set(parts_.clock.now() + after);
+    if (!parts_.notes.is_idle()) walker_.wake_by(parts_.clock.now() + after);
   }
   void trim() {
     const std::uint64_t room = std::min(room_bytes_, room_on_full_disk_.value_or(UINT64_MAX));
@@ -60,7 +60,7 @@ class NoteTrimmer {
   Parts parts_;
   std::uint64_t room_bytes_;
   std::optional<std::uint64_t> room_on_full_disk_;
-  Alarm alarm_;
+  Walker walker_;
 };
 
 }  // namespace coterie

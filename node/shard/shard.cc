@@ -287,7 +287,6 @@ queries::ShardIndexes::Parts Shard::indexes_parts() {
           .store = env_.store,
           .log = env_.log,
           .held = replicas_.held(),
-          .parked = parked_,
           .should_yield = [this] { return upkeep_.should_yield(); },
           .fill_secret = options_.fill_secret};
 }

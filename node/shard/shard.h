@@ -132,6 +132,7 @@ class Shard final : public TransportHandler {
   [[nodiscard]] sizes::BucketSizes& sizes() { return upkeep_.sizes(); }
   /// Returns the store, so that admin commands can compact it.
   [[nodiscard]] Store& store() { return env_.store; }
+  [[nodiscard]] Timers& timers() { return env_.timers; }
   [[nodiscard]] HeldCopies& copies() { return replicas_.held(); }
   [[nodiscard]] const HeldCopies& copies() const { return replicas_.held(); }
   [[nodiscard]] const feed::NoteLogs& notes() const { return derived_.feeds.notes(); }

@@ -21,7 +21,7 @@ class ShardFeeds {
              std::uint64_t room_bytes)
       : notes_(parts.store, parts.clock, options),
         requests_(parts, notes_),
-        trimmer_({parts.clock, parts.timers, parts.store, notes_, parts.parked}, room_bytes),
+        trimmer_({parts.clock, parts.timers, parts.store, notes_}, room_bytes),
         journal_(parts.clock, parts.timers, options.stamp) {
     parts.held.writer().set_notes(notes_);
     parts.held.writer().set_journal(journal_);

@@ -42,13 +42,12 @@ LogStore::LogStore(const LogStoreParts& parts, const LogStoreOptions& options, c
                  .segment_bytes = options_.segment_bytes},
                 [this]() { freeze(); }),
       deepening_(
-          data_.trees(),
-          [this](BytesView from, BytesView to, const Visitor& visit) {
-            return skim(Detail::outline, Space::records, from, to, visit);
-          },
-          parts.pages, parts.clock, parts.timers),
-      sizes_(parts, data_, checkpointer_, value_upkeep_.files(), [this] { arm_turn_end(); }),
-      recounter_(parts, data_, [this] { on_recount_step(); }),
+          {parts.clock, parts.timers, *this}, [this] { deepen(); },
+          limits::request_deadline_default),
+      sizes_(parts, *this, data_, checkpointer_, value_upkeep_.files(), [this] { arm_turn_end(); }),
+      recounting_(
+          {parts.clock, parts.timers, *this}, [this] { recount(); },
+          limits::request_deadline_default),
       health_(parts, data_, *value_upkeep_.files(), options_),
       snapshots_(snapshots_parts()),
       room_(parts.table, parts.checkpoint, options.delete_room_bytes),
@@ -175,8 +174,7 @@ void LogStore::begin(RecoveredLog log) {
   // Move the replayed writes to the table at once. Otherwise each restart would leave more log
   // segments in use.
   freeze();
-  deepening_.on_change();
-  recounter_.on_change();
+  wake_walks();
   merger_.convert();
   arm_turn_end();
 }
@@ -265,8 +263,7 @@ LogPosition LogStore::take(std::span<Write> writes) {
   }
   arm_turn_end();
   schedule_.on_write();
-  deepening_.on_change();
-  recounter_.on_change();
+  wake_walks();
   if (schedule_.is_full()) freeze();
   return position;
 }
@@ -298,8 +295,7 @@ bool LogStore::mend_leaf(PartitionId partition, unsigned depth, std::size_t leaf
                          const TreeCell& cell) {
   const bool is_mended = data_.trees().mend_leaf(partition, depth, leaf, cell);
   if (is_mended) data_.counts().distrust(partition);
-  deepening_.on_change();
-  recounter_.on_change();
+  wake_walks();
   return is_mended;
 }
 
@@ -386,8 +382,23 @@ void LogStore::freeze() {
   request_sync();
 }
 
-void LogStore::on_recount_step() {
-  arm_turn_end();
+void LogStore::deepen() {
+  const auto page = data_.trees().next_page();
+  if (!page) return;
+  deepening_.read_ahead({*page}, [this] {
+    // After an error, the next append notices that the tree is still too shallow.
+    if (data_.trees().deepen(*this)) wake_walks();
+  });
+}
+
+void LogStore::recount() {
+  const auto page = data_.uncounted_page();
+  if (page) recounting_.read_ahead({*page}, [this] { recount_page(); });
+}
+
+void LogStore::recount_page() {
+  if (!data_.recount_page(*this)) recounting_.wake_after(limits::full_retry);
+  wake_walks();
   if (data_.counts().wants_recount() || !data_.active().is_empty()) return;
   // Only a checkpoint stores the new counts, and it needs a write. This key never exists.
   Write nothing{.space = Space::meta, .key = Bytes(ShardCounts::meta_prefix)};
@@ -475,7 +486,7 @@ void LogStore::close(std::move_only_function<void()> done) {
   compactor_.cancel();
   merger_.stop();
   sizes_.stop();
-  recounter_.stop();
+  recounting_.stop();
   value_upkeep_.stop();
   snapshots_.give_up_all("it is stopping");
   closing_.done = std::move(done);

@@ -13,17 +13,16 @@
 #include "storage/engine/log_store_options.h"
 #include "storage/engine/merger.h"
 #include "storage/engine/partition_sizes.h"
-#include "storage/engine/recounter.h"
 #include "storage/engine/shard_data.h"
 #include "storage/engine/snapshots.h"
 #include "storage/engine/store_health.h"
 #include "storage/engine/store_recovery.h"
 #include "storage/engine/table_room.h"
-#include "storage/engine/tree_deepening.h"
 #include "storage/engine/value_upkeep.h"
 #include "storage/log/committer.h"
 #include "storage/single_timer.h"
 #include "storage/store.h"
+#include "storage/walker.h"
 
 namespace coterie {
 
@@ -124,7 +123,14 @@ class LogStore final : public Store {
   void arm_turn_end() const { turn_end_.start(Duration::zero()); }
   void freeze();
   void continue_checkpoint();
-  void on_recount_step();
+  /// Call this whenever a Merkle tree changes, or the counts may have lost their trust.
+  void wake_walks() {
+    if (data_.trees().wants_deepening()) deepening_.wake_after(limits::deepening_pause);
+    if (data_.counts().wants_recount()) recounting_.wake_after(limits::deepening_pause);
+  }
+  void deepen();
+  void recount();
+  void recount_page();
   void on_progress();
   void recycle_log();
   void update_health();
@@ -168,9 +174,9 @@ class LogStore final : public Store {
   Checkpointer checkpointer_;
   ShardData data_;
   CheckpointSchedule schedule_;
-  TreeDeepening deepening_;
+  Walker deepening_;  // rebuilds the Merkle trees whose leaves cover too many records
   PartitionSizes sizes_;
-  Recounter recounter_;
+  Walker recounting_;
   DamagedPartitions damaged_;
   StoreHealth health_;
   StoreSnapshots snapshots_;

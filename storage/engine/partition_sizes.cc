@@ -25,7 +25,7 @@ std::uint64_t share_of_bytes(std::uint64_t bytes, std::uint64_t part, std::uint6
 
 }  // namespace
 
-PartitionSizes::PartitionSizes(const LogStoreParts& parts, const ShardData& data,
+PartitionSizes::PartitionSizes(const LogStoreParts& parts, Store& store, const ShardData& data,
                                const Checkpointer& checkpointer, std::shared_ptr<ValueFiles> files,
                                std::function<void()> on_read)
     : parts_(parts),
@@ -34,12 +34,13 @@ PartitionSizes::PartitionSizes(const LogStoreParts& parts, const ShardData& data
       files_(std::move(files)),
       on_read_(std::move(on_read)),
       tallies_(files_->options().partitions),
-      sample_timer_(parts.timers, [this] { step(); }),
+      walker_(
+          {parts.clock, parts.timers, store}, [this] { step(); }, limits::request_deadline_default),
       count_timer_(parts.timers, [this] { count_next_file(); }) {}
 
 void PartitionSizes::stop() {
   lifeline_.cut();
-  sample_timer_.cancel();
+  walker_.stop();
   count_timer_.cancel();
 }
 
@@ -113,23 +114,14 @@ std::vector<PartitionBytes> PartitionSizes::report() {
                                   value_bytes(partition)});
   }
   if (lifeline_.is_cut()) return out;
-  if (!stale_.empty()) sample_timer_.start(limits::size_step_pause);
+  if (!stale_.empty()) walker_.wake_after(limits::size_step_pause);
   if (uncounted_bytes != 0 && !std::exchange(has_begun_counting_, true)) count_next_file();
   return out;
 }
 
 void PartitionSizes::step() {
   if (!sample_) begin_sample();
-  if (!sample_) return;
-  if (sample_->unread.empty() || parts_.pages == nullptr || !parts_.pages->is_cold())
-    return read_leaves();
-  // If the fetch is refused or late, the timer repeats this step.
-  constexpr Duration patience = limits::request_deadline_default;
-  sample_timer_.start(patience);
-  (void)parts_.pages->fetch(next_leaves(), parts_.clock.now() + patience, lifeline_.guard([this] {
-    sample_timer_.cancel();
-    read_leaves();
-  }));
+  if (sample_) walker_.read_ahead(next_leaves(), [this] { read_leaves(); });
 }
 
 void PartitionSizes::begin_sample() {
@@ -164,8 +156,7 @@ std::vector<Wanted> PartitionSizes::next_leaves() const {
 }
 
 void PartitionSizes::read_leaves() {
-  sample_timer_.start(limits::size_step_pause);
-  if (!sample_) return;
+  walker_.wake_after(limits::size_step_pause);
   on_read_();
   std::uint64_t bytes = 0;
   for (auto left = next_leaves().size(); left > 0 && bytes < limits::scan_page_bytes; --left) {
@@ -173,7 +164,6 @@ void PartitionSizes::read_leaves() {
     bytes += read_leaf(sample_->unread.back()).value_or(0);
     sample_->unread.pop_back();
   }
-  if (parts_.pages != nullptr) parts_.pages->look();
   if (sample_->unread.empty()) end_sample();
 }
 

@@ -14,6 +14,7 @@
 #include "storage/engine/size_sample.h"
 #include "storage/single_timer.h"
 #include "storage/values/value_files.h"
+#include "storage/walker.h"
 
 namespace coterie {
 
@@ -23,7 +24,7 @@ namespace coterie {
 class PartitionSizes {
  public:
   /// `on_read` is called when a step has read the table.
-  PartitionSizes(const LogStoreParts& parts, const ShardData& data,
+  PartitionSizes(const LogStoreParts& parts, Store& store, const ShardData& data,
                  const Checkpointer& checkpointer, std::shared_ptr<ValueFiles> files,
                  std::function<void()> on_read);
   PartitionSizes(const PartitionSizes&) = delete;
@@ -82,7 +83,7 @@ class PartitionSizes {
   PartitionId last_sampled_;
   std::optional<Sample> sample_;
   bool has_begun_counting_ = false;
-  SingleTimer sample_timer_;
+  Walker walker_;
   SingleTimer count_timer_;
   Lifeline lifeline_;
 };

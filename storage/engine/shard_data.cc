@@ -2,8 +2,10 @@
 
 #include <utility>
 
+#include "base/limits.h"
 #include "storage/counts/weight.h"
 #include "storage/records/record.h"
+#include "storage/walker.h"
 
 namespace coterie {
 
@@ -133,6 +135,28 @@ std::optional<Weight> ShardData::weight_after(const Write& write, bool is_packed
   if (write.new_weight) return write.new_weight;
   if (is_packed) return weigh_stored(write.key, *write.value, true);
   return weigh(roles_, write.key, *write.value);
+}
+
+std::optional<Wanted> ShardData::uncounted_page() {
+  auto range = counts_.unread();
+  if (!range) return std::nullopt;
+  return Wanted{.key = std::move(range->from),
+                .to = std::move(range->to),
+                .records = limits::scan_page_records,
+                .bytes = limits::scan_page_bytes};
+}
+
+bool ShardData::recount_page(const Store& store) {
+  const auto page = uncounted_page();
+  if (!page) return true;
+  const auto next = walk_page(store, *page, [this](BytesView key, BytesView record) {
+    // A damaged record weighs nothing. Its repair has the partition counted again.
+    counts_.recount(key, open_record(key, record) ? weigh(roles_, key, record) : Weight());
+    return Visit::go_on;
+  });
+  if (!next) counts_.put_off_recount();
+  if (next && next->empty()) counts_.finish_recount();
+  return next.has_value();
 }
 
 void ShardData::count(const Write& write, bool is_packed) {

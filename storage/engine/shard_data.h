@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 
 #include "storage/counts/shard_counts.h"
 #include "storage/engine/checkpointer.h"
@@ -68,6 +69,11 @@ class ShardData {
 
   /// Loads the counts that the last checkpoint stored. The trees must be loaded already.
   [[nodiscard]] Result<void> load_counts(std::uint32_t partitions);
+  /// Describes the records that recount_page() reads. Returns nullopt if all counts are trusted.
+  [[nodiscard]] std::optional<Wanted> uncounted_page();
+  /// Counts the next page of a partition whose counts are missing or in doubt. Returns false if
+  /// `store` cannot read it. That partition is then put off.
+  [[nodiscard]] bool recount_page(const Store& store);
   /// Updates the counts for a write. Call this just before apply(). `is_packed` says that the value
   /// has its stored form.
   void count(const Write& write, bool is_packed);

@@ -9,6 +9,7 @@
 #include "base/limits.h"
 #include "storage/records/key.h"
 #include "storage/records/record.h"
+#include "storage/walker.h"
 
 namespace coterie {
 
@@ -202,31 +203,20 @@ std::optional<Wanted> ShardTrees::next_page() {
                 .detail = Detail::outline};
 }
 
-Result<void> ShardTrees::deepen(const Scan& scan) {
+Result<void> ShardTrees::deepen(const Store& store) {
   const auto page = next_page();
   if (!page) return {};
-  std::size_t seen = 0;
-  std::size_t bytes = 0;
-  bool is_whole = true;
-  Bytes last;
-  auto scanned = scan(page->key, page->to, [&](BytesView key, BytesView value) {
+  auto next = walk_page(store, *page, [this](BytesView key, BytesView value) {
     const auto hash = stored_leaf_hash(key, value);
     if (hash != 0) deepening_->tree.change(token_of(key), 0, hash);
-    last = key;
-    seen += 1;
-    bytes += value.size();
-    is_whole = seen < page->records && bytes < page->bytes;
-    return is_whole;
+    return Visit::go_on;
   });
-  if (!scanned) {
+  if (!next) {
     deepening_.reset();
-    return scanned;
+    return std::unexpected(next.error());
   }
-  if (is_whole) {
-    finish_deepening();
-  } else {
-    deepening_->next = last + '\0';  // continue right after the last key that was read
-  }
+  deepening_->next = *std::move(next);
+  if (deepening_->next.empty()) finish_deepening();
   return {};
 }
 

@@ -75,8 +75,8 @@ class ShardTrees {
   [[nodiscard]] std::optional<Wanted> next_page();
   /// Does one step of building a deeper Merkle tree. A step reads only a limited number of records,
   /// so that the event loop does not stall. Writes between two steps also update the deeper tree.
-  /// Errors: those of `scan`; the deeper tree is then discarded.
-  [[nodiscard]] Result<void> deepen(const Scan& scan);
+  /// Errors: those of `store`; the deeper tree is then discarded.
+  [[nodiscard]] Result<void> deepen(const Store& store);
 
  private:
   /// A deeper Merkle tree under construction. Once complete, it replaces the partition's current

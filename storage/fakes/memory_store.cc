@@ -77,10 +77,7 @@ Result<LogPosition> MemoryStore::append(std::span<Write> writes) {
       });
     }
   }
-  const auto scan_records = [this](BytesView from, BytesView to, const Visitor& visit) {
-    return scan(Space::records, from, to, visit);
-  };
-  while (trees_.wants_deepening() && trees_.deepen(scan_records)) {
+  while (trees_.wants_deepening() && trees_.deepen(*this)) {
   }
   if (durability_ == Durability::immediate) written_ = synced_ = last_;
   return last_;

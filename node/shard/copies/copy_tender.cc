@@ -15,33 +15,27 @@ constexpr auto refused_pause = 1s;
 
 }  // namespace
 
-CopyTender::CopyTender(Timers& timers, HeldCopies& copies, std::function<bool()> should_yield)
-    : timers_(timers), copies_(copies), should_yield_(std::move(should_yield)) {
-  copies_.set_work_handler([this] { wake_after(limits::copy_tend_pause); });
+CopyTender::CopyTender(const Walker::Parts& parts, HeldCopies& copies,
+                       std::function<bool()> should_yield)
+    : copies_(copies),
+      should_yield_(std::move(should_yield)),
+      walker_(parts, [this] { on_wake(); }) {
+  copies_.set_work_handler([this] { walker_.wake_after(limits::copy_tend_pause); });
 }
 
-CopyTender::~CopyTender() {
-  copies_.set_work_handler({});
-  timers_.cancel(timer_);
+void CopyTender::on_wake() {
+  if (should_yield_()) return walker_.wake_after(yield_pause);
+  walker_.read_ahead(copies_.wanted_by_tend(), [this] { step(); });
 }
 
-void CopyTender::wake_after(Duration pause) {
-  if (timer_ != TimerId{}) return;
-  timer_ = timers_.start(pause, [this] {
-    timer_ = {};
-    run();
-  });
-}
-
-void CopyTender::run() {
-  if (should_yield_()) return wake_after(yield_pause);
+void CopyTender::step() {
   switch (copies_.tend()) {
     case HeldCopies::Tended::all:
       return;
     case HeldCopies::Tended::more:
-      return wake_after(limits::copy_tend_pause);
+      return walker_.wake_after(limits::copy_tend_pause);
     case HeldCopies::Tended::refused:
-      return wake_after(refused_pause);
+      return walker_.wake_after(refused_pause);
   }
 }
 

@@ -2,8 +2,8 @@
 
 #include <functional>
 
-#include "base/env/timers.h"
 #include "node/shard/copies/held_copies.h"
+#include "storage/walker.h"
 
 namespace coterie {
 
@@ -12,19 +12,18 @@ namespace coterie {
 /// constructor's arguments must outlive this object.
 class CopyTender {
  public:
-  CopyTender(Timers& timers, HeldCopies& copies, std::function<bool()> should_yield);
+  CopyTender(const Walker::Parts& parts, HeldCopies& copies, std::function<bool()> should_yield);
   CopyTender(const CopyTender&) = delete;
   CopyTender& operator=(const CopyTender&) = delete;
-  ~CopyTender();
+  ~CopyTender() { copies_.set_work_handler({}); }
 
  private:
-  void wake_after(Duration pause);
-  void run();
+  void on_wake();
+  void step();
 
-  Timers& timers_;
   HeldCopies& copies_;
   std::function<bool()> should_yield_;
-  TimerId timer_;
+  Walker walker_;
 };
 
 }  // namespace coterie

@@ -321,6 +321,15 @@ void HeldCopies::let_go(ShardIndex shard, std::uint16_t shards) {
   }
 }
 
+std::vector<Wanted> HeldCopies::wanted_by_tend() const {
+  for (const auto& [partition, reached] : purges_.emptying()) {
+    if (filling(partition)) return {page_to_erase(range(partition), reached)};
+  }
+  const auto next = left_.next_to_erase();
+  if (!next) return {};
+  return {page_to_erase(range(*next))};
+}
+
 HeldCopies::Tended HeldCopies::tend() {
   if (stopped_) return Tended::all;
   for (const auto& [partition, reached] : purges_.emptying()) {

@@ -168,6 +168,8 @@ class HeldCopies {
   /// Erases one batch of old records, either from a copy that must start empty or from a partition
   /// that this node no longer owns.
   [[nodiscard]] Tended tend();
+  /// Describes the records that the next call of tend() reads.
+  [[nodiscard]] std::vector<Wanted> wanted_by_tend() const;
   /// Sets the handler that is called when there are old records to erase: those of a copy that must
   /// start empty, or of a partition that this node no longer owns. tend() erases them.
   void set_work_handler(std::function<void()> handler) { on_work_ = std::move(handler); }

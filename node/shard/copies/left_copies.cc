@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "node/replica/fence_state.h"
 #include "node/shard/copies/purge_states.h"
@@ -35,13 +36,14 @@ std::optional<PartitionId> LeftCopies::next_to_erase() const {
 }
 
 Result<void> LeftCopies::erase_some(PartitionId partition, const KeyRange& range) {
-  auto writes = erasures(store_, range);
-  if (!writes) return std::unexpected(writes.error());
-  const bool is_last = writes->empty();
+  std::vector<Write> writes;
+  const auto next = erase_page(store_, page_to_erase(range), writes);
+  if (!next) return std::unexpected(next.error());
+  const bool is_last = writes.empty();
   if (is_last) {
-    writes->push_back({.space = Space::meta, .key = replica::fence_state_key(partition)});
+    writes.push_back({.space = Space::meta, .key = replica::fence_state_key(partition)});
   }
-  if (auto done = writer_.write(*writes); !done) return std::unexpected(done.error());
+  if (auto done = writer_.write(writes); !done) return std::unexpected(done.error());
   if (!is_last) return {};
   (void)store_.clear_damage(partition);
   left_.erase(partition);

@@ -1,11 +1,13 @@
 #include "node/shard/copies/purge_states.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <span>
 #include <utility>
 
 #include "base/limits.h"
 #include "storage/engine/shard_trees.h"
+#include "storage/walker.h"
 
 namespace coterie {
 
@@ -23,18 +25,19 @@ Write purge_state_write(PartitionId partition, const replica::PurgeState& state)
           .frees_room = true};
 }
 
-Result<std::vector<Write>> erasures(const Store& store, const KeyRange& range) {
-  std::vector<Write> out;
-  const auto visit = [&out](BytesView key, BytesView value) {
-    out.push_back({.space = Space::records,
-                   .key = Bytes(key),
-                   .value = std::nullopt,
-                   .old_leaf_hash = stored_leaf_hash(key, value)});
-    return out.size() < limits::batch_writes;
-  };
-  const auto scanned = store.skim(Detail::outline, Space::records, range.from, range.to, visit);
-  if (!scanned) return std::unexpected(scanned.error());
-  return out;
+Wanted page_to_erase(const KeyRange& range, BytesView from) {
+  return {.key = Bytes(std::max<BytesView>(range.from, from)),
+          .to = range.to,
+          .records = limits::batch_writes,
+          .bytes = SIZE_MAX,
+          .detail = Detail::outline};
+}
+
+Result<Bytes> erase_page(const Store& store, const Wanted& page, std::vector<Write>& out) {
+  return walk_page(store, page, [&out](BytesView key, BytesView value) {
+    out.push_back({.key = Bytes(key), .old_leaf_hash = stored_leaf_hash(key, value)});
+    return Visit::go_on;
+  });
 }
 
 void PurgeStates::add(PartitionId partition, const replica::PurgeState& state) {
@@ -76,20 +79,15 @@ void PurgeStates::begin_emptying(const replica::PartitionCopy& copy) {
   (void)keep(copy);
 }
 
-Result<void> PurgeStates::empty_some(const replica::PartitionCopy& copy, KeyRange range) {
+Result<void> PurgeStates::empty_some(const replica::PartitionCopy& copy, const KeyRange& range) {
   const PartitionId partition = copy.partition();
-  range.from = std::max(range.from, emptying_.at(partition));
-  auto writes = erasures(store_, range);
-  if (!writes) return std::unexpected(writes.error());
-  const bool is_last = writes->size() < limits::batch_writes;
-  Bytes reached = is_last ? Bytes() : writes->back().key;
-  if (is_last) writes->push_back(write_of(copy, false));
-  if (auto done = writer_.write(*writes); !done) return std::unexpected(done.error());
-  if (is_last) {
-    emptying_.erase(partition);
-  } else {
-    emptying_[partition] = std::move(reached);
-  }
+  std::vector<Write> writes;
+  const auto next = erase_page(store_, page_to_erase(range, emptying_.at(partition)), writes);
+  if (!next) return std::unexpected(next.error());
+  if (next->empty()) writes.push_back(write_of(copy, false));
+  if (auto done = writer_.write(writes); !done) return std::unexpected(done.error());
+  emptying_[partition] = *next;
+  if (next->empty()) emptying_.erase(partition);
   return {};
 }
 

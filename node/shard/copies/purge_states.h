@@ -19,8 +19,11 @@ namespace coterie {
 [[nodiscard]] Result<replica::PurgeState> load_purge_state(const Store& store,
                                                            PartitionId partition);
 [[nodiscard]] Write purge_state_write(PartitionId partition, const replica::PurgeState& state);
-/// Returns writes that erase up to limits::batch_writes records from the start of the range.
-[[nodiscard]] Result<std::vector<Write>> erasures(const Store& store, const KeyRange& range);
+/// Describes the first limits::batch_writes records of the range that do not lie before `from`.
+[[nodiscard]] Wanted page_to_erase(const KeyRange& range, BytesView from = {});
+/// Adds writes that erase the records of the page to `out`. Returns what walk_page() returns.
+[[nodiscard]] Result<Bytes> erase_page(const Store& store, const Wanted& page,
+                                       std::vector<Write>& out);
 
 /// Keeps the purge state of each copy on disk: the copy's generation, which all owners raise before
 /// a purge, and the generation of the last purge that it applied.
@@ -59,7 +62,7 @@ class PurgeStates {
   void begin_emptying(const replica::PartitionCopy& copy);
   /// Erases the next batch of records from a copy that is being emptied. `range` must cover the
   /// whole partition. After the last batch, emptying() no longer lists the partition.
-  [[nodiscard]] Result<void> empty_some(const replica::PartitionCopy& copy, KeyRange range);
+  [[nodiscard]] Result<void> empty_some(const replica::PartitionCopy& copy, const KeyRange& range);
   /// Erases all records of the copy synchronously. This can be slow, but is needed only for a copy
   /// that was lost or restored to an older state. After a failure, the caller must retry before the
   /// copy serves reads.

@@ -39,7 +39,7 @@ ShardIndexes::ShardIndexes(Parts parts)
                     parts_.log.info("index",
                                     "shard " + std::to_string(parts_.shard.value) + " " + what);
                   }}),
-      stepping_(parts_.clock, parts_.timers, [this] { fetch(); }),
+      walker_({parts_.clock, parts_.timers, parts_.store}, [this] { fetch(); }),
       saving_(parts_.clock, parts_.timers, [this] {
         if (!indexes_.save()) wake();
       }) {
@@ -60,23 +60,21 @@ void ShardIndexes::set_epoch(std::shared_ptr<const Epoch> epoch) {
 }
 
 void ShardIndexes::wake() {
-  const Instant now = parts_.clock.now();
-  saving_.set(now + limits::index_save_period);
-  if (steps_.has_work() && !std::exchange(is_stepping_, true)) stepping_.set(now);
+  saving_.set(parts_.clock.now() + limits::index_save_period);
+  if (steps_.has_work()) walker_.wake_after(Duration::zero());
 }
 
 void ShardIndexes::fetch() {
   if (parts_.store.is_at_hand(Space::records, {})) return take_step();
-  parts_.parked.when_ranges_at_hand(steps_.wanted_range(), [this] {
-    parts_.parked.when_ranges_at_hand(steps_.wanted_records(), [this] { take_step(); });
+  walker_.read_ahead(steps_.wanted_range(), [this] {
+    walker_.read_ahead(steps_.wanted_records(), [this] { take_step(); });
   });
 }
 
 void ShardIndexes::take_step() {
   Duration pause = parts_.should_yield() ? step_yield_pause : step_pause;
   if (parts_.store.backlog() < Backlog::clients_wait && !steps_.step()) pause = limits::full_retry;
-  is_stepping_ = steps_.has_work();
-  if (is_stepping_) stepping_.set(parts_.clock.now() + pause);
+  if (steps_.has_work()) walker_.wake_after(pause);
 }
 
 std::uint64_t ShardIndexes::lowest_horizon_ms() {

@@ -8,8 +8,8 @@
 #include "node/common/alarm.h"
 #include "node/index/index_steps.h"
 #include "node/index/indexes.h"
-#include "node/service/parked_frames.h"
 #include "node/shard/copies/held_copies.h"
+#include "storage/walker.h"
 
 namespace coterie::queries {
 
@@ -25,7 +25,6 @@ class ShardIndexes {
     Store& store;
     Log& log;
     HeldCopies& held;
-    ParkedFrames& parked;
     std::function<bool()> should_yield;  ///< returns true while clients wait
     std::function<void(std::span<unsigned char>)> fill_secret;
   };
@@ -51,9 +50,8 @@ class ShardIndexes {
   Parts parts_;
   index::Indexes indexes_;
   index::IndexSteps steps_;
-  Alarm stepping_;
+  Walker walker_;
   Alarm saving_;
-  bool is_stepping_ = false;  // true from the alarm's setting until the end of its step
 };
 
 }  // namespace coterie::queries

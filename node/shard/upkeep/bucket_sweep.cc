@@ -26,11 +26,6 @@ std::uint64_t deleted_buckets(const Epoch& epoch) {
   return highest.value - static_cast<std::uint64_t>(left);
 }
 
-/// Returns the end of the keys to sweep. The entries of indexes lie behind all hints and notes.
-BytesView end_of(Space space) {
-  return space == Space::hints ? feed::notes_end : BytesView();
-}
-
 Write erasure_of(BytesView key, BytesView record) {
   const auto digest = peek_digest(key, record);
   return {.key = Bytes(key),
@@ -44,7 +39,8 @@ BucketSweep::BucketSweep(const Parts& parts, ShardIndex shard, std::function<boo
     : parts_(parts),
       shard_(shard),
       should_yield_(std::move(should_yield)),
-      alarm_(parts_.clock, parts_.timers, [this] { run(); }) {}
+      walker_({parts_.clock, parts_.timers, parts_.store},
+              [this] { walker_.read_ahead({next_page()}, [this] { step(); }); }) {}
 
 void BucketSweep::set_epoch(std::shared_ptr<const Epoch> epoch) {
   epoch_ = std::move(epoch);
@@ -65,55 +61,45 @@ BucketSweep::Progress BucketSweep::stored_progress() const {
   return reader.finished() && out.phase <= Phase::done ? out : Progress{};
 }
 
-Space BucketSweep::space() const {
-  return progress_.phase == Phase::hints ? Space::hints : Space::records;
+Wanted BucketSweep::next_page() const {
+  // The entries of indexes lie behind all hints and notes.
+  const bool reads_hints = progress_.phase == Phase::hints;
+  return {.space = reads_hints ? Space::hints : Space::records,
+          .key = progress_.next_key,
+          .to = reads_hints ? Bytes(feed::notes_end) : Bytes(),
+          .records = limits::batch_writes,
+          .detail = reads_hints ? Detail::key : Detail::outline};
 }
 
 void BucketSweep::wake_after(Duration pause) {
-  if (progress_.phase != Phase::done) alarm_.set(parts_.clock.now() + pause);
+  if (progress_.phase != Phase::done) walker_.wake_by(parts_.clock.now() + pause);
 }
 
-void BucketSweep::run() {
-  parts_.parked.when_at_hand(
-      {.space = space(),
-       .key = progress_.next_key,
-       .to = Bytes(end_of(space())),
-       .records = limits::batch_writes,
-       .detail = Detail::outline},
-      [this] {
-        if (progress_.phase == Phase::done) return;
-        if (parts_.store.backlog() >= Backlog::clients_wait) return wake_after(sweep_yield_pause);
-        if (!erase_batch()) return wake_after(limits::full_retry);
-        wake_after(should_yield_() ? sweep_yield_pause : limits::copy_tend_pause);
-      });
+void BucketSweep::step() {
+  if (progress_.phase == Phase::done) return;
+  if (parts_.store.backlog() >= Backlog::clients_wait) return wake_after(sweep_yield_pause);
+  if (!erase_batch()) return wake_after(limits::full_retry);
+  wake_after(should_yield_() ? sweep_yield_pause : limits::copy_tend_pause);
 }
 
 /// Erases the next batch of keys of deleted buckets. Returns false if the batch must be retried
 /// later.
 bool BucketSweep::erase_batch() {
-  Progress next{.deleted = progress_.deleted, .phase = progress_.phase};
   std::vector<Write> writes;
   std::vector<Bytes> hints;
-  std::size_t keys = 0;
-  std::size_t bytes = 0;
-  const auto visit = [&](BytesView key, BytesView value) {
-    if (++keys > limits::batch_writes || bytes > limits::range_scan_bytes) {
-      next.next_key = key;
-      return false;
-    }
-    bytes += value.size();
-    if (next.phase == Phase::records) {
+  const auto next_key = walk_page(parts_.store, next_page(), [&](BytesView key, BytesView value) {
+    if (progress_.phase == Phase::records) {
       if (is_of_deleted_bucket(*epoch_, key)) writes.push_back(erasure_of(key, value));
     } else if (const auto hint = transfer::decode_hint_key(key)) {
       if (is_of_deleted_bucket(*epoch_, hint->key)) hints.emplace_back(key);
     }
-    return true;
-  };
-  const Detail detail = space() == Space::records ? Detail::outline : Detail::key;
-  if (!parts_.store.skim(detail, space(), progress_.next_key, end_of(space()), visit)) return false;
+    return Visit::go_on;
+  });
+  if (!next_key) return false;
   for (const Bytes& hint : hints) {
     if (!parts_.handoff.discard(hint)) return false;
   }
+  Progress next{.deleted = progress_.deleted, .phase = progress_.phase, .next_key = *next_key};
   if (next.next_key.empty()) next.phase = next.phase == Phase::hints ? Phase::records : Phase::done;
 
   Bytes state;

@@ -5,12 +5,11 @@
 #include <memory>
 
 #include "base/log.h"
-#include "node/common/alarm.h"
-#include "node/service/parked_frames.h"
 #include "node/shard/copies/record_writer.h"
 #include "node/transfer/hinted_handoff/handoff.h"
 #include "ring/epoch.h"
 #include "storage/store.h"
+#include "storage/walker.h"
 
 namespace coterie {
 
@@ -22,10 +21,9 @@ class BucketSweep {
   struct Parts {
     const Clock& clock;
     Timers& timers;
-    const Store& store;
+    Store& store;
     RecordWriter& writer;
     Log& log;
-    ParkedFrames& parked;
     transfer::Handoff& handoff;
   };
 
@@ -43,9 +41,9 @@ class BucketSweep {
   };
 
   [[nodiscard]] Progress stored_progress() const;
-  [[nodiscard]] Space space() const;
+  [[nodiscard]] Wanted next_page() const;
   void wake_after(Duration pause);
-  void run();
+  void step();
   [[nodiscard]] bool erase_batch();
 
   Parts parts_;
@@ -53,7 +51,7 @@ class BucketSweep {
   std::function<bool()> should_yield_;
   std::shared_ptr<const Epoch> epoch_;
   Progress progress_;
-  Alarm alarm_;
+  Walker walker_;
 };
 
 }  // namespace coterie

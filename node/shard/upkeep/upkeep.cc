@@ -16,7 +16,6 @@ BucketSweep::Parts sweep_parts(const Upkeep::Parts& parts, transfer::Handoff& ha
           .store = parts.store,
           .writer = parts.replicas.held().writer(),
           .log = parts.log,
-          .parked = parts.parked,
           .handoff = handoff};
 }
 
@@ -104,7 +103,8 @@ Upkeep::Upkeep(const Parts& parts, NodeId self, ShardIndex shard, std::uint16_t 
                 .shards = shards,
                 .bytes_a_second = options.stream_bytes_a_second},
                random.fork()),
-      tender_(parts.timers, parts.replicas.held(), [this] { return should_yield(); }),
+      tender_({parts.clock, parts.timers, parts.store}, parts.replicas.held(),
+              [this] { return should_yield(); }),
       sweep_(sweep_parts(parts, handoff_), shard, [this] { return should_yield(); }),
       sizes_(survey_parts(parts, self, shard, shards)) {
   schedule_.set_on_urgent([this](PartitionId partition) { purge_.hurry(partition); });

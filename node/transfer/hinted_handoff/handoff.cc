@@ -70,7 +70,7 @@ void Handoff::charge(Instant now, std::size_t bytes) {
   (void)throttle_.take(now, env_.port.is_busy() ? bytes * busy_cost : bytes);
 }
 
-void Handoff::run() {
+void Handoff::tend_hints() {
   const Instant now = env_.clock.now();
   if (book_.has_work()) {
     const bool was_counted = book_.is_counted();
@@ -84,6 +84,14 @@ void Handoff::run() {
     alarm_.set(worked ? now : now + store_wait);
     if (!was_counted && env_.records.is_counted() && book_.is_counted()) forget_moved(nullptr);
   }
+}
+
+void Handoff::run() {
+  const Instant now = env_.clock.now();
+  std::vector<Wanted> pages;
+  if (book_.has_work()) pages.push_back(book_.next_page());
+  if (env_.records.has_work()) pages.push_back(env_.records.next_page());
+  if (!walker_.is_reading_ahead()) walker_.read_ahead(std::move(pages), [this] { tend_hints(); });
   if (!book_.is_counted() || !env_.records.is_counted()) return;
   if (is_planted("aged hint")) {
     env_.records.drop_older_than(env_.clock.wall_now() - options_.book.age);

@@ -22,6 +22,7 @@
 #include "node/transfer/throttle.h"
 #include "ring/epoch.h"
 #include "storage/store.h"
+#include "storage/walker.h"
 
 namespace coterie::transfer {
 
@@ -155,6 +156,8 @@ class Handoff {
   /// nullopt erases the stored time.
   void keep_pause(std::optional<Bytes> since);
   void run();
+  /// Counts, drops or readdresses one page of each kind of hint.
+  void tend_hints();
   [[nodiscard]] bool has_hints(NodeId target) const;
   [[nodiscard]] HandoffStatus::Target status_of(NodeId target, HintKind kind, Instant now) const;
   /// Charges sent bytes against the rate limit, which may delay later records.
@@ -203,6 +206,7 @@ class Handoff {
   bool is_paused_ = false;
   HandoffStatus counts_;
   Alarm alarm_{env_.clock, env_.timers, [this] { run(); }};
+  Walker walker_{{env_.clock, env_.timers, env_.store}};
   Instant age_checked_at_;
   std::size_t marks_told_ = 0;
   std::uint64_t last_mark_told_ = 0;

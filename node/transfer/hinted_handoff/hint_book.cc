@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "storage/walker.h"
 
 namespace coterie::transfer {
 namespace {
@@ -27,6 +28,13 @@ HintCounts::Share share_of(BytesView hint_key, BytesView value) {
 HintBook::HintBook(Store& store, const Limits& limits)
     : store_(store), limits_(limits), marks_(store), counts_(store, HintKind::strict, share_of) {}
 
+Wanted HintBook::next_page() const {
+  if (!is_counted()) return counts_.uncounted();
+  const auto [target, partition] = *dropping_.begin();
+  const auto [from, to] = hints_of(HintKind::strict, target, partition);
+  return {.space = Space::hints, .key = from, .to = to, .records = limits::scan_page_records};
+}
+
 Result<void> HintBook::work() {
   if (!is_counted()) return load_page();
   marks_.save();
@@ -43,20 +51,18 @@ Result<void> HintBook::load_page() {
 
 Result<void> HintBook::drop_page() {
   const auto [target, partition] = *dropping_.begin();
-  const auto range = hints_of(HintKind::strict, target, partition);
   std::vector<Write> erasures;
-  auto scanned =
-      store_.scan(Space::hints, range.from, range.to, [&](BytesView key, BytesView /*value*/) {
-        erasures.push_back({.space = Space::hints, .key = Bytes(key)});
-        return erasures.size() < limits::scan_page_records;
-      });
-  if (!scanned) return scanned;
+  const auto next = walk_page(store_, next_page(), [&](BytesView key, BytesView /*value*/) {
+    erasures.push_back({.space = Space::hints, .key = Bytes(key)});
+    return Visit::go_on;
+  });
+  if (!next) return std::unexpected(next.error());
   if (!erasures.empty()) {
     if (auto taken = store_.append(erasures); !taken) return std::unexpected(taken.error());
   }
   for (const auto& erasure : erasures) counts_.subtract(target, partition, bytes_of(erasure.key));
   counters_.dropped += erasures.size();
-  if (erasures.size() < limits::scan_page_records) dropping_.erase(dropping_.begin());
+  if (next->empty()) dropping_.erase(dropping_.begin());
   return {};
 }
 

@@ -41,6 +41,8 @@ class HintBook {
   /// Returns true while hints from before the last restart remain to be counted, or dropped hints
   /// remain to be erased.
   [[nodiscard]] bool has_work() const { return !is_counted() || !dropping_.empty(); }
+  /// Describes the hints that work() reads next. Requires has_work().
+  [[nodiscard]] Wanted next_page() const;
   /// Does one batch of background work: counts hints stored before the last restart, or erases
   /// hints that are being dropped. If the store returns an error, call this again later.
   [[nodiscard]] Result<void> work();

@@ -4,8 +4,16 @@
 #include <utility>
 
 #include "base/check.h"
+#include "storage/walker.h"
 
 namespace coterie::transfer {
+
+Wanted HintCounts::uncounted() const {
+  return {.space = Space::hints,
+          .key = counted_to_,
+          .to = hints_of(kind_).to,
+          .records = limits::scan_page_records};
+}
 
 Result<void> HintCounts::count_page() {
   struct Found {
@@ -14,26 +22,16 @@ Result<void> HintCounts::count_page() {
     Share share;
   };
   std::vector<Found> found;
-  Bytes last;
-  std::size_t seen = 0;
-  std::size_t bytes = 0;
-  bool is_cut = false;
-  auto scanned = store_.scan(
-      Space::hints, counted_to_, hints_of(kind_).to, [&](BytesView key, BytesView value) {
-        is_cut = seen == limits::scan_page_records || bytes >= limits::range_scan_bytes;
-        if (is_cut) return false;
-        ++seen;
-        bytes += value.size();
-        last = key;
-        if (const auto hint = decode_hint_key(key)) {
-          found.push_back({hint->target, hint->partition, share_of_(key, value)});
-        }
-        return true;
-      });
-  if (!scanned) return scanned;
+  const auto next = walk_page(store_, uncounted(), [&](BytesView key, BytesView value) {
+    if (const auto hint = decode_hint_key(key)) {
+      found.push_back({hint->target, hint->partition, share_of_(key, value)});
+    }
+    return Visit::go_on;
+  });
+  if (!next) return std::unexpected(next.error());
   for (const auto& hint : found) add(hint.target, hint.partition, hint.share);
-  is_complete_ = !is_cut && seen < limits::scan_page_records;
-  counted_to_ = is_complete_ ? Bytes() : std::move(last) + '\0';
+  is_complete_ = next->empty();
+  counted_to_ = *next;
   return {};
 }
 

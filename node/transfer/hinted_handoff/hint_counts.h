@@ -50,6 +50,8 @@ class HintCounts {
 
   /// Returns true once the hints stored before the last restart have been counted.
   [[nodiscard]] bool is_complete() const { return is_complete_; }
+  /// Describes the hints that count_page() reads next.
+  [[nodiscard]] Wanted uncounted() const;
   /// Counts the next batch of hints stored before the last restart. If the store returns an error,
   /// retry later.
   [[nodiscard]] Result<void> count_page();

@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "storage/records/record.h"
 #include "storage/records/versions.h"
+#include "storage/walker.h"
 
 namespace coterie::transfer {
 namespace {
@@ -46,6 +47,17 @@ RecordHints::RecordHints(Store& store, const Limits& limits, ResolverOf resolver
       limits_(limits),
       resolver_of_(std::move(resolver_of)),
       counts_(store, HintKind::record, share_of_record) {}
+
+Wanted RecordHints::next_page() const {
+  if (!is_counted()) return counts_.uncounted();
+  const auto [from, to] =
+      hints_of(HintKind::record, moves_.front().target, moves_.front().partition);
+  return {.space = Space::hints,
+          .key = from,
+          .to = to,
+          .records = limits::batch_writes / 2,
+          .bytes = SIZE_MAX};
+}
 
 Result<void> RecordHints::work(WallTime now) {
   if (!is_counted()) return counts_.count_page();
@@ -225,14 +237,12 @@ void RecordHints::move(NodeId target, PartitionId partition, NodeId to) {
 /// the old hint and stores the new one, so a crash can neither lose nor duplicate a hint.
 Result<void> RecordHints::move_page(WallTime now) {
   const Move move = moves_.front();
-  const auto range = hints_of(HintKind::record, move.target, move.partition);
   std::vector<std::pair<Bytes, Bytes>> hints;
-  const auto scanned =
-      store_.scan(Space::hints, range.from, range.to, [&](BytesView key, BytesView value) {
-        hints.emplace_back(Bytes(key), Bytes(value));
-        return hints.size() < limits::batch_writes / 2;
-      });
-  if (!scanned) return scanned;
+  const auto next = walk_page(store_, next_page(), [&](BytesView key, BytesView value) {
+    hints.emplace_back(Bytes(key), Bytes(value));
+    return Visit::go_on;
+  });
+  if (!next) return std::unexpected(next.error());
   for (const auto& [hint_key, value] : hints) {
     HintKey parts = *decode_hint_key(hint_key);
     parts.target = move.to;
@@ -257,7 +267,7 @@ Result<void> RecordHints::move_page(WallTime now) {
     if (*there) counts_.subtract(move.to, move.partition, bytes_of(to_key, **there));
     if (on_erased_) on_erased_(parts.partition);
   }
-  if (hints.size() < limits::batch_writes / 2) moves_.pop_front();
+  if (next->empty()) moves_.pop_front();
   return {};
 }
 

@@ -40,6 +40,8 @@ class RecordHints {
   /// unknown which targets have hints, so hints are neither read nor sent.
   [[nodiscard]] bool is_counted() const { return counts_.is_complete(); }
   [[nodiscard]] bool has_work() const { return !is_counted() || !moves_.empty(); }
+  /// Describes the hints that work() reads next. Requires has_work().
+  [[nodiscard]] Wanted next_page() const;
   /// Does one batch of background work: counts hints stored before the last restart, or readdresses
   /// hints whose target is no longer an owner (see move()). If the store returns an error, call
   /// this again later.

@@ -1,7 +1,7 @@
 #include "node/transfer/scrub/scrub.h"
 
 #include <algorithm>
-#include <limits>
+#include <cstdint>
 #include <utility>
 
 #include "base/codec.h"
@@ -42,17 +42,15 @@ Scrub::Scrub(const Environment& environment, const Options& options)
     : env_(environment),
       options_(options),
       rate_(options.schedule.bytes_a_second),
-      throttle_(std::max<std::uint64_t>(1, rate_), rate_ / burst_part) {}
+      throttle_(std::max<std::uint64_t>(1, rate_), rate_ / burst_part),
+      walker_(
+          {env_.clock, env_.timers, env_.store}, [this] { run(); }, yield_pause) {}
 
 void Scrub::fit_rate_to_data() {
   const auto seconds = static_cast<std::uint64_t>(options_.schedule.longest.count());
   if (seconds == 0) return;
   rate_ = std::max(options_.schedule.bytes_a_second, env_.store.status().data_bytes() / seconds);
   throttle_ = Throttle(std::max<std::uint64_t>(1, rate_), rate_ / burst_part);
-}
-
-Scrub::~Scrub() {
-  env_.timers.cancel(timer_);
 }
 
 void Scrub::on_view() {
@@ -81,7 +79,7 @@ void Scrub::begin() {
     const Duration soon = std::min<Duration>(interval, spread(limits::scrub_resumed));
     due_ = now + std::clamp<Duration>(interval - passed, soon, interval);
   }
-  wake_at(due_);
+  walker_.wake_by(due_);
 }
 
 /// Resumes a scrub that was interrupted by a restart. If the process has died too often while
@@ -123,7 +121,7 @@ void Scrub::save() {
 bool Scrub::start() {
   if (!has_begun_ || state_.walk) return false;
   begin_walk();
-  wake_at(env_.clock.now());
+  walker_.wake_by(env_.clock.now());
   return true;
 }
 
@@ -135,7 +133,8 @@ bool Scrub::cancel() {
              ? env_.clock.now() + options_.schedule.interval
              : Instant::max();
   save();
-  wake_at(due_);
+  walker_.cancel();
+  run();
   return true;
 }
 
@@ -169,57 +168,35 @@ void Scrub::end_walk() {
   save();
 }
 
-void Scrub::wake_at(Instant when) {
-  if (when == Instant::max() || (wake_at_ && *wake_at_ <= when)) return;
-  env_.timers.cancel(timer_);
-  wake_at_ = when;
-  timer_ = env_.timers.start(std::max(Duration::zero(), when - env_.clock.now()), [this] {
-    wake_at_.reset();
-    run();
-  });
-}
-
 void Scrub::run() {
   const Instant now = env_.clock.now();
   if (!state_.walk && now >= due_) begin_walk();
   if (!state_.walk) {
     if (state_.has_waiting && env_.waiting() == 0) save();
-    return wake_at(state_.has_waiting ? std::min<Instant>(due_, now + limits::scrub_saved_every)
-                                      : due_);
+    return walker_.wake_by(
+        state_.has_waiting ? std::min<Instant>(due_, now + limits::scrub_saved_every) : due_);
   }
   if (env_.should_yield && env_.should_yield()) {
     if (!yielding_since_) yielding_since_ = now;
-    if (now - *yielding_since_ < yields_most) return wake_at(now + yield_pause);
+    if (now - *yielding_since_ < yields_most) return walker_.wake_by(now + yield_pause);
   }
   yielding_since_.reset();
-  if (const Instant ready = throttle_.ready(now); ready > now) return wake_at(ready);
+  if (const Instant ready = throttle_.ready(now); ready > now) return walker_.wake_by(ready);
   if (is_careful_ && env_.store.synced() < saved_position_) {
     env_.store.request_sync();
-    return wake_at(now + sync_pause);
+    return walker_.wake_by(now + sync_pause);
   }
-  if (env_.store.is_at_hand(Space::records, {}) || !fetch_turn()) take_turn();
+  walker_.read_ahead(next_pages(), [this] { take_turn(); });
 }
 
 std::size_t Scrub::turn_bytes() const {
   return std::min<std::size_t>(limits::scrub_turn_bytes, rate_ / burst_part);
 }
 
-bool Scrub::fetch_turn() {
-  if (!leaf_ && !find_partition()) return false;
-  const Instant now = env_.clock.now();
-  const Instant until = now + limits::request_deadline_default;
+std::vector<Wanted> Scrub::next_pages() {
+  if (!leaf_ && !find_partition()) return {};
   const auto partition = range_of(PartitionId{state_.walk->next}, env_.copies.partitions());
-  auto go_on = lifeline_.guard([this, until] {
-    // If the scrub has stopped waiting for this read, wake_at_ has changed.
-    if (wake_at_ == until && state_.walk) take_turn();
-  });
-  const bool is_coming = env_.store.fetch({{.key = leaf_->next,
-                                            .to = partition.to,
-                                            .records = std::numeric_limits<std::size_t>::max(),
-                                            .bytes = turn_bytes()}},
-                                          until, std::move(go_on));
-  wake_at(is_coming ? until : now + yield_pause);
-  return true;
+  return {{.key = leaf_->next, .to = partition.to, .records = SIZE_MAX, .bytes = turn_bytes()}};
 }
 
 void Scrub::take_turn() {
@@ -227,7 +204,7 @@ void Scrub::take_turn() {
   Turn turn{.until = now + limits::scrub_turn, .bytes_most = turn_bytes()};
   walk(turn);
   throttle_.take(now, turn.bytes);
-  wake_at(std::max(env_.clock.now(), throttle_.ready(now)));
+  walker_.wake_by(std::max(env_.clock.now(), throttle_.ready(now)));
 }
 
 void Scrub::walk(Turn& turn) {
@@ -299,15 +276,10 @@ void Scrub::begin_leaf(PartitionId partition) {
 Result<bool> Scrub::read_leaf(PartitionId partition, Turn& turn) {
   auto& leaf = *leaf_;
   std::vector<Bytes> damaged;
-  bool is_whole = true;
   const auto visit = [&](BytesView key, BytesView value) {
     const bool is_full = turn.bytes > 0 && (turn.bytes + value.size() > turn.bytes_most ||
                                             env_.clock.now() >= turn.until);
-    if (is_full) {
-      leaf.next = key;
-      is_whole = false;
-      return false;
-    }
+    if (is_full) return Visit::stop_before;
     turn.bytes += key.size() + value.size();
     ++leaf.found.records;
     leaf.found.bytes += key.size() + value.size();
@@ -318,12 +290,15 @@ Result<bool> Scrub::read_leaf(PartitionId partition, Turn& turn) {
       ++leaf.found.damaged;
       damaged.emplace_back(key);
     }
-    return true;
+    return Visit::go_on;
   };
-  const auto scanned = env_.store.scan(Space::records, leaf.next, leaf.range.to, visit);
+  // The visitor ends the page, because a turn may span many leaves and must keep to the rate.
+  const Wanted rest{.key = leaf.next, .to = leaf.range.to, .records = SIZE_MAX, .bytes = SIZE_MAX};
+  const auto next = walk_page(env_.store, rest, visit);
   for (const auto& key : damaged) env_.copies.note_damaged(partition, key);
-  if (!scanned) return std::unexpected(scanned.error());
-  if (is_whole) return true;
+  if (!next) return std::unexpected(next.error());
+  if (next->empty()) return true;
+  leaf.next = *next;
   turn.is_over = true;
   leaf.is_of_one_turn = false;
   return false;

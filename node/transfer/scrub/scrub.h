@@ -8,13 +8,13 @@
 
 #include "base/env/clock.h"
 #include "base/env/timers.h"
-#include "base/lifeline.h"
 #include "base/log.h"
 #include "node/transfer/anti_entropy/anti_entropy_port.h"
 #include "node/transfer/scrub/scrub_state.h"
 #include "node/transfer/scrub/scrub_status.h"
 #include "node/transfer/throttle.h"
 #include "storage/store.h"
+#include "storage/walker.h"
 
 namespace coterie::transfer {
 
@@ -50,9 +50,6 @@ class Scrub {
   };
 
   Scrub(const Environment& environment, const Options& options);
-  Scrub(const Scrub&) = delete;
-  Scrub& operator=(const Scrub&) = delete;
-  ~Scrub();
 
   /// Call this after the shard has received a view and set up its copies. The first call schedules
   /// the periodic scrubs; later calls do nothing.
@@ -91,14 +88,12 @@ class Scrub {
   void go_on_after_stop();
   void save();
   void run();
-  void wake_at(Instant when);
   void fit_rate_to_data();
   void begin_walk();
   void end_walk();
   [[nodiscard]] std::size_t turn_bytes() const;
-  /// Asks the store to prefetch the next records on another thread, so that the event loop does not
-  /// block on the disk. Returns false if there are no records to fetch.
-  [[nodiscard]] bool fetch_turn();
+  /// Describes the records that the next turn reads. It may begin the next partition.
+  [[nodiscard]] std::vector<Wanted> next_pages();
   void take_turn();
   /// Checks Merkle tree leaves against their records until this turn's budget is used up.
   void walk(Turn& turn);
@@ -142,9 +137,7 @@ class Scrub {
   ScrubFindings total_;
   std::uint64_t passes_ = 0;
   std::string last_trouble_;
-  TimerId timer_;
-  std::optional<Instant> wake_at_;
-  Lifeline lifeline_;
+  Walker walker_;
 };
 
 }  // namespace coterie::transfer

@@ -19,8 +19,8 @@ Bytes key_of(std::uint64_t token) {
 }
 
 /// Partition 0 has the keys 0 to 99.
-struct Walker : ShardWorld, Walk::Visitor {
-  Walker() {
+struct Walking : ShardWorld, Walk::Visitor {
+  Walking() {
     for (std::uint64_t token = 0; token < 100; ++token) {
       const Bytes at = key_of(token);
       Write write{.key = at, .value = encode_record(at, Record{})};
@@ -49,16 +49,16 @@ struct Walker : ShardWorld, Walk::Visitor {
   Walk walk{shard, *this};
 };
 
-TEST_CASE_FIXTURE(Walker, "a walk reads the whole partition by default") {
+TEST_CASE_FIXTURE(Walking, "a walk reads the whole partition by default") {
   CHECK(run().size() == 100);
 }
 
-TEST_CASE_FIXTURE(Walker, "a walk reads only the ranges that its visitor names") {
+TEST_CASE_FIXTURE(Walking, "a walk reads only the ranges that its visitor names") {
   wanted = std::vector<KeyRange>{{key_of(5), key_of(10)}, {key_of(50), key_of(52)}};
   CHECK(run() == std::vector<std::uint64_t>{5, 6, 7, 8, 9, 50, 51});
 }
 
-TEST_CASE_FIXTURE(Walker, "a walk without ranges ends at once") {
+TEST_CASE_FIXTURE(Walking, "a walk without ranges ends at once") {
   wanted.emplace();
   CHECK(run().empty());
 }

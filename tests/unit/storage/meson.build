@@ -1,5 +1,5 @@
 unit_storage = executable('unit_storage',
-  'forgetful_disk.cc', 'rig.cc', 'store_contract_test.cc',
+  'forgetful_disk.cc', 'rig.cc', 'store_contract_test.cc', 'walker_test.cc',
   'engine/bad_sectors_test.cc', 'engine/compaction_test.cc',
   'engine/log_damage_test.cc', 'engine/log_store_commit_test.cc', 'engine/log_store_crash_test.cc',
   'engine/log_store_full_test.cc', 'engine/log_store_open_test.cc', 'engine/log_store_test.cc',

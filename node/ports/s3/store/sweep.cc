@@ -33,41 +33,35 @@ Sweep::Sweep(const StoreParts& parts, Shard& shard, Ledger& ledger)
     : parts_(parts),
       shard_(shard),
       ledger_(ledger),
-      alarm_(parts.clock, parts.timers, [this] { begin_page(); }) {
-  alarm_.set(parts_.clock.now() + parts_.options.sweep_delay);
+      walker_({parts.clock, parts.timers, shard.store()}, [this] { begin_page(); }) {
+  walker_.wake_after(parts_.options.sweep_delay);
+}
+
+Wanted Sweep::next_page() const {
+  return {.key = next_key_, .records = limits::s3_page, .detail = Detail::outline};
 }
 
 void Sweep::begin_page() {
   const auto ids = file_store_in(*shard_.view().epoch);
   if (!ids || !may_have_blocks(shard_.store(), ids->blocks)) {
     next_key_.clear();
-    return alarm_.set(parts_.clock.now() + parts_.options.sweep_delay);
+    return walker_.wake_after(parts_.options.sweep_delay);
   }
-  shard_.parked().when_at_hand(
-      {.key = next_key_, .records = limits::s3_page, .detail = Detail::outline},
-      lifeline_.guard([this] { read_page(); }));
+  walker_.read_ahead({next_page()}, [this] { read_page(); });
 }
 
 void Sweep::read_page() {
   const auto ids = file_store_in(*shard_.view().epoch);
   if (!ids) return begin_page();
   const std::size_t block_bytes = parts_.options.block_bytes;
-  const Bytes from = std::exchange(next_key_, {});
-  std::size_t keys = 0;
-  std::size_t bytes = 0;
   const auto visit = [&](BytesView key, BytesView outline) {
-    if (++keys > limits::s3_page || bytes > limits::range_scan_bytes) {
-      next_key_ = key;
-      return false;
-    }
-    bytes += outline.size();
     if (auto block = block_in(key, outline, ids->blocks)) {
       blocks_[block->bucket].push_back({std::move(block->upload), block->number * block_bytes, 1});
     }
-    return true;
+    return Visit::go_on;
   };
   // After an error, here or below, the next pass finds the blocks again.
-  (void)shard_.store().skim(Detail::outline, Space::records, from, {}, visit);
+  next_key_ = walk_page(shard_.store(), next_page(), visit).value_or(Bytes());
   next_bucket(*ids);
 }
 
@@ -75,7 +69,7 @@ void Sweep::next_bucket(FileStore ids) {
   if (blocks_.empty()) {
     const Duration pause =
         next_key_.empty() ? parts_.options.sweep_interval : limits::s3_sweep_pause;
-    return alarm_.set(parts_.clock.now() + pause);
+    return walker_.wake_after(pause);
   }
   auto first = blocks_.extract(blocks_.begin());
   const BucketClient bucket(parts_, ids, first.key());

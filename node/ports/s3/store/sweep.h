@@ -4,9 +4,9 @@
 #include <string>
 
 #include "base/lifeline.h"
-#include "node/common/alarm.h"
 #include "node/ports/s3/store/bucket_client.h"
 #include "node/ports/s3/store/ledger.h"
+#include "storage/walker.h"
 
 namespace coterie {
 class Shard;
@@ -24,6 +24,7 @@ class Sweep {
   Sweep(const StoreParts& parts, Shard& shard, Ledger& ledger);
 
  private:
+  [[nodiscard]] Wanted next_page() const;
   void begin_page();
   void read_page();
   void next_bucket(FileStore ids);
@@ -33,7 +34,7 @@ class Sweep {
   Ledger& ledger_;
   Bytes next_key_;
   std::map<std::string, Extents> blocks_;  // of the current page, by the name of their bucket
-  Alarm alarm_;
+  Walker walker_;
   Lifeline lifeline_;
 };
 

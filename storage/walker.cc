@@ -1,0 +1,78 @@
+#include "storage/walker.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <utility>
+
+#include "base/limits.h"
+
+namespace coterie {
+
+Result<Bytes> walk_page(const Store& store, const Wanted& page, const PageVisitor& visit) {
+  Bytes next;
+  std::size_t records = 0;
+  std::size_t bytes = 0;
+  const auto take = [&](BytesView key, BytesView value) {
+    const Visit answer = visit(key, value);
+    bytes += value.size();
+    if (answer == Visit::go_on && ++records < page.records && bytes < page.bytes) return true;
+    next = key;
+    if (answer != Visit::stop_before) next += '\0';
+    return false;
+  };
+  const auto done = store.skim(page.detail, page.space, page.key, page.to, take);
+  if (!done) return std::unexpected(done.error());
+  return next;
+}
+
+Walker::Walker(const Parts& parts, std::function<void()> on_wake,
+               std::optional<Duration> retry_pause)
+    : parts_(parts), on_wake_(std::move(on_wake)), retry_pause_(retry_pause) {}
+
+void Walker::wake_by(Instant at) {
+  if (at >= due_ || is_reading_ahead() || lifeline_.is_cut()) return;
+  cancel();
+  due_ = at;
+  const Instant now = parts_.clock.now();
+  timer_ = parts_.timers.start(std::max(at, now) - now, [this] {
+    timer_ = {};
+    cancel();
+    on_wake_();
+  });
+}
+
+void Walker::wake_after(Duration pause) {
+  if (due_ == Instant::max()) wake_by(parts_.clock.now() + pause);
+}
+
+void Walker::read_ahead(std::vector<Wanted> pages, std::move_only_function<void()> step) {
+  if (lifeline_.is_cut()) return;
+  if (pages.empty() || parts_.store.is_at_hand(pages.front().space, {})) return step();
+  cancel();
+  const Instant now = parts_.clock.now();
+  const Instant until = retry_pause_ ? now + limits::request_deadline_default : Instant::max();
+  auto on_read = lifeline_.guard([this, number = ++reads_] {
+    if (number != reads_ || !is_reading_ahead()) return;
+    auto waiting = std::exchange(step_, nullptr);
+    cancel();
+    waiting();
+  });
+  if (!parts_.store.fetch(std::move(pages), until, std::move(on_read))) {
+    return retry_pause_ ? wake_by(now + *retry_pause_) : step();
+  }
+  wake_by(until);
+  step_ = std::move(step);
+}
+
+void Walker::cancel() {
+  if (timer_ != TimerId{}) parts_.timers.cancel(std::exchange(timer_, {}));
+  due_ = Instant::max();
+  step_ = nullptr;
+}
+
+void Walker::stop() {
+  cancel();
+  lifeline_.cut();
+}
+
+}  // namespace coterie
