@@ -3,7 +3,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -16,10 +15,9 @@
 #include "base/random.h"
 #include "node/common/alarm.h"
 #include "node/transfer/hinted_handoff/handoff_port.h"
-#include "node/transfer/hinted_handoff/handoff_stream.h"
 #include "node/transfer/hinted_handoff/hint_book.h"
+#include "node/transfer/hinted_handoff/hint_replay.h"
 #include "node/transfer/hinted_handoff/record_hints.h"
-#include "node/transfer/throttle.h"
 #include "ring/epoch.h"
 #include "storage/store.h"
 #include "storage/walker.h"
@@ -74,17 +72,11 @@ struct HandoffStatus {
 };
 
 /// The hinted handoff of one shard (docs/architecture.md, Hinted handoff). A strict hint holds only
-/// a key, and notes that an owner (the target) missed a write. When the target is back and still
-/// owns the partition, this class sends it the current record. The hint is dropped only after the
-/// target has confirmed that the record is durable.
+/// a key, and notes that an owner (the target) missed a write. Other hints hold the records that
+/// this node keeps as a fallback (RecordHints).
 ///
-/// The number of records in flight to each target is limited. All targets share one rate limit,
-/// which is lower while clients are waiting. Use this class only on the shard's thread.
-///
-/// This class also delivers the records that this node keeps as a fallback (RecordHints). Each
-/// record goes first to its target, then to other owners, until as many owners hold it as its hint
-/// requires. Only then is the hint dropped. While the target is down, the record goes to the other
-/// owners, if enough of them are reachable.
+/// This class stores and drops hints, follows changes of owners, and takes the orders of operators.
+/// HintReplay delivers the hints. Use this class only on the shard's thread.
 class Handoff {
  public:
   struct Environment {
@@ -150,62 +142,27 @@ class Handoff {
   [[nodiscard]] HandoffStatus status() const;
 
  private:
-  using Stream = HandoffStream;
-
   /// Persists the time at which handoff was paused, so that the pause survives a restart. Passing
   /// nullopt erases the stored time.
   void keep_pause(std::optional<Bytes> since);
   void run();
   /// Counts, drops or readdresses one page of each kind of hint.
   void tend_hints();
-  [[nodiscard]] bool has_hints(NodeId target) const;
+  /// Returns true once the hints of both kinds from before the restart have been counted.
+  [[nodiscard]] bool is_counted() const { return book_.is_counted() && env_.records.is_counted(); }
   [[nodiscard]] HandoffStatus::Target status_of(NodeId target, HintKind kind, Instant now) const;
-  /// Charges sent bytes against the rate limit, which may delay later records.
-  void charge(Instant now, std::size_t bytes);
   void forget_moved(const Epoch* before);
   [[nodiscard]] bool are_owners(NodeId target, PartitionId partition) const;
   [[nodiscard]] std::optional<NodeId> successor(PartitionId partition, const Epoch* before) const;
   void tell_of_marks();
 
-  // The functions from here to erase() replay hints.
-  void replay(NodeId target, Stream& stream, Instant now);
-  [[nodiscard]] bool is_blocked(NodeId target, Stream& stream, Instant now);
-  static void begin_pass(Stream& stream);
-  [[nodiscard]] bool fill(NodeId target, Stream& stream);
-  void end_pass(NodeId target, Stream& stream, Instant now);
-  void send_next(NodeId target, Stream& stream, Instant now);
-  [[nodiscard]] bool is_far(NodeId target) const;
-  void share_far_window();
-  [[nodiscard]] std::vector<NodeId> lacking_beside(const HintKey& hint) const;
-  void on_answer(NodeId target, const Bytes& hint, const Result<void>& answer);
-  void back_off(Stream& stream, Instant now);
-  void erase(const Bytes& hint);
-  // The next functions deliver hints that hold records. Such a hint is dropped once enough
-  // owners hold its record.
-  void send_record(NodeId target, Stream& stream, const Bytes& hint);
-  [[nodiscard]] bool send_to(NodeId owner, NodeId target, const Bytes& hint,
-                             HandoffStream::InFlight& sent);
-  [[nodiscard]] std::vector<NodeId> owners_ready(NodeId target, PartitionId partition) const;
-  [[nodiscard]] std::size_t lacking(const Bytes& hint, std::uint32_t w,
-                                    const std::vector<NodeId>& held_by) const;
-  [[nodiscard]] bool send_on(NodeId target, const Bytes& hint, HandoffStream::InFlight& sent);
-  void on_record_answer(NodeId target, const Bytes& hint, NodeId owner, const Result<void>& answer);
-  void settle_record(Stream& stream, const Bytes& hint, bool is_held);
-  [[nodiscard]] Result<void> keep_here(const Bytes& hint, const RecordHint& kept);
-  [[nodiscard]] wire::ReplicaWrite write_of(const Bytes& hint, const RecordHint& kept) const;
-  void drop_damaged(const Bytes& hint);
-
   Environment env_;
   Options options_;
-  Random random_;
-  Throttle throttle_;
   HintBook book_;
   std::shared_ptr<const Epoch> epoch_;
-  std::map<NodeId, Stream> streams_;
-  std::size_t far_window_ = 0;  // how many records may be in flight to a target in another site
-  bool is_paused_ = false;
-  HandoffStatus counts_;
+  std::uint64_t forgotten_ = 0;  // hints that a change of owners has made obsolete
   Alarm alarm_{env_.clock, env_.timers, [this] { run(); }};
+  HintReplay replay_;
   Walker walker_{{env_.clock, env_.timers, env_.store}};
   Instant age_checked_at_;
   std::size_t marks_told_ = 0;

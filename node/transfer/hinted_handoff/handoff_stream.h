@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/bytes.h"
@@ -77,6 +78,12 @@ struct HandoffStream {
   RateMeter rate;         // the send rate of hints that hold only a key
   RateMeter record_rate;  // the send rate of hints that hold records
   std::uint64_t replayed = 0;
+
+  void refuse(PartitionId partition, std::string reason) {
+    refused.insert(partition);
+    has_failed = true;
+    why = std::move(reason);
+  }
 };
 
 }  // namespace coterie::transfer
