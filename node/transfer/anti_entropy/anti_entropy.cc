@@ -7,7 +7,6 @@
 
 #include "base/limits.h"
 #include "base/session/limits.h"
-#include "base/wire/site_limits.h"
 #include "node/replica/catch_up.h"
 #include "node/transfer/yielding.h"
 #include "ring/sites.h"
@@ -20,13 +19,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::size_t steps_a_turn = 16;
-constexpr Duration started_within = 2s;
-constexpr Duration returned_within = 1s;
-constexpr Duration failed_retry = 30s;
-constexpr Duration window_pause = 1min;
 constexpr Duration refill_pause = 1s;
-constexpr Duration marks_pause = 2s;
-constexpr Duration check_pause = 1s;
 constexpr std::uint64_t cpu_burst_ns = 5'000'000;
 constexpr std::uint64_t ns_a_percent = 10'000'000;  // one percent of a second, in nanoseconds
 /// The number of times that a copy which may be missing data is compared with each owner.
@@ -66,7 +59,14 @@ AntiEntropy::AntiEntropy(const Environment& environment, const Options& options,
                 .owners = [this](PartitionId partition) { return other_owners(partition); },
                 .quorum = [this](PartitionId partition) { return quorum(partition); }}),
       verified_(env_.store),
-      unchecked_(options.self) {
+      unchecked_(options.self),
+      schedule_({.clock = env_.clock,
+                 .copies = env_.copies,
+                 .unchecked = unchecked_,
+                 .random = random_,
+                 .marks = env_.marks,
+                 .is_refilling = [this](PartitionId copy) { return refills_.contains(copy); }},
+                options.self, options.schedule) {
   // Load the times at which each partition's copies were last known to be equal. An error can be
   // ignored, because the next comparisons set these times again.
   (void)verified_.load();
@@ -84,18 +84,7 @@ void AntiEntropy::on_view(std::shared_ptr<const Epoch> epoch, const std::vector<
   if (epoch_ != epoch) {
     const auto before = std::exchange(epoch_, std::move(epoch));
     find_unchecked(before == nullptr, now);
-    for (auto& [node, peer] : peers_) {
-      peer.shared.clear();
-      peer.stable.clear();
-    }
-    for (const auto partition : epoch_->partitions_held_by(options_.self)) {
-      if (env_.copies.copy(partition) == nullptr) continue;
-      for (const auto other : other_owners(partition)) {
-        auto& peer = peers_[other];
-        if (options_.self < other) peer.shared.push_back(partition);
-        if (epoch_->stage(partition) == Stage::stable) peer.stable.push_back(partition);
-      }
-    }
+    schedule_.set_epoch(epoch_);
     // A refill also begins again if an owner has been removed. It may have waited only for that
     // one.
     std::erase_if(refills_, [&](const auto& refill) {
@@ -109,24 +98,7 @@ void AntiEntropy::on_view(std::shared_ptr<const Epoch> epoch, const std::vector<
     forget_verified();
   }
   look_at_marks();
-  for (auto& [node, peer] : peers_) {
-    const bool was_alive =
-        std::exchange(peer.is_alive, std::ranges::find(alive, node) != alive.end());
-    if (was_alive || !peer.is_alive) continue;
-    peer.marks_rest = peer.horizon_due = {};
-    peer.alive_since = now;
-    const bool is_far = are_apart(*epoch_, options_.self, node);
-    // A node that is often suspected must not put its comparison off for ever.
-    if (is_far && peer.reason != RepairReason::scheduled && peer.due > now &&
-        peer.due != Instant::max())
-      continue;
-    const bool is_start = peer.reason == RepairReason::started;
-    if (!is_start) peer.reason = RepairReason::returned;
-    const Duration within = is_start ? started_within : returned_within;
-    peer.due = now + Duration{static_cast<std::int64_t>(
-                         random_.below(static_cast<std::uint64_t>(within.count())))};
-    if (is_far) peer.due += limits::far_comparison_delay;
-  }
+  schedule_.set_alive(alive, now);
   pump();
 }
 
@@ -182,16 +154,6 @@ void AntiEntropy::store_loss(bool has_loss) {
   (void)env_.store.append(std::span(&write, 1));
 }
 
-/// Returns the partition's other owners that answer reads (Epoch::readers()). Returns an empty list
-/// if this node itself does not answer reads, for example because it is still filling.
-std::vector<NodeId> AntiEntropy::other_owners(PartitionId partition) const {
-  const auto owners = epoch_->readers(partition);
-  if (std::ranges::count(owners, options_.self) == 0) return {};
-  std::vector<NodeId> out(owners.begin(), owners.end());
-  std::erase(out, options_.self);
-  return out;
-}
-
 RefillQuorum AntiEntropy::quorum(PartitionId partition) const {
   const auto smallest = transition::smallest_quorums(*epoch_);
   const auto w = epoch_->stage(partition) == Stage::cut_over ? smallest.new_w : smallest.w;
@@ -227,13 +189,12 @@ void AntiEntropy::on_damaged(PartitionId partition, BytesView key) {
 void AntiEntropy::look_at_marks() {
   if (!options_.schedule.enabled || !env_.marks) return;
   const Instant now = env_.clock.now();
-  const bool were_read = marks_.read_at != Instant::min();
-  marks_.due = were_read ? std::max(now, marks_.read_at + marks_pause) : now;
-  if (!is_paused_) alarm_.set(std::max(marks_.due, now + yield_pause));
+  const Instant due = schedule_.note_new_marks(now);
+  if (!schedule_.is_paused()) alarm_.set(std::max(due, now + yield_pause));
 }
 
 void AntiEntropy::resume() {
-  is_paused_ = false;
+  schedule_.set_paused(false);
   pump();
 }
 
@@ -305,28 +266,19 @@ Instant AntiEntropy::next_due() const {
   if (damaged_.size() > 0) due = std::min(due, damaged_.due());
   if (running_) return std::min(due, running_->round->due());
   if (!refills_.empty()) due = std::min(due, refill_due_);
-  if (!options_.schedule.enabled || is_paused_) return due;
-  due = std::min(due, marks_.due);
-  due = std::min(due, unchecked_.due());
-  for (const auto& [node, peer] : peers_) {
-    if (peer.is_alive && !peer.shared.empty()) due = std::min(due, peer.due);
-    due = std::min(due, horizon_due(node, peer));
-  }
-  return due;
+  return std::min(due, schedule_.due());
 }
-
-// The functions below choose which copies to compare next.
 
 bool AntiEntropy::begin_job(Instant now) {
   add_refills(now);
-  add_marked(now);
+  if (std::ranges::count(jobs_, RepairReason::marked, &Job::reason) == 0) {
+    std::ranges::move(schedule_.marked_jobs(now), std::back_inserter(jobs_));
+  }
   // Alternate between comparisons of marked copies and regular comparisons. Otherwise a mark that
   // cannot be cleared, for example because a disk is full, would starve the regular ones.
   const bool is_turn =
       jobs_.empty() || (was_marked_ && jobs_.front().reason == RepairReason::marked);
-  auto job = is_turn ? scheduled_job(now) : std::nullopt;
-  if (!job && is_turn) job = checking_job(now);
-  if (!job && is_turn) job = horizon_job(now);
+  auto job = is_turn ? schedule_.next_job(now) : std::nullopt;
   if (!job) {
     if (jobs_.empty()) return false;
     job = std::move(jobs_.front());
@@ -342,8 +294,7 @@ bool AntiEntropy::begin_job(Instant now) {
 void AntiEntropy::add_refills(Instant now) {
   if (refills_.empty() || refill_due_ > now) return;
   refill_due_ = now + refill_pause;
-  for (const auto& [node, peer] : peers_) {
-    if (!peer.is_alive) continue;
+  for (const NodeId node : schedule_.live_peers()) {
     Job job{.reason = RepairReason::refilling, .other = node, .bucket = {}};
     for (const auto& [partition, refill] : refills_) {
       const auto owners = other_owners(partition);
@@ -357,104 +308,6 @@ void AntiEntropy::add_refills(Instant now) {
   }
 }
 
-/// Queues a comparison with each live owner whose copy is marked as missing writes. If there are
-/// any, the marks are checked again after a pause.
-void AntiEntropy::add_marked(Instant now) {
-  const bool is_at_it =
-      std::ranges::any_of(jobs_, [](const Job& job) { return job.reason == RepairReason::marked; });
-  if (marks_.due > now || is_paused_ || is_at_it) return;
-  marks_.read_at = now;
-  marks_.due = Instant::max();
-  std::map<NodeId, std::vector<PartitionId>> lacking;
-  for (const auto& mark : env_.marks(now)) {
-    const auto peer = peers_.find(mark.target);
-    // Skip an owner that is away. The marks are read again when that owner comes back.
-    if (peer == peers_.end() || !peer->second.is_alive) continue;
-    const auto owners = other_owners(mark.partition);
-    if (std::ranges::find(owners, mark.target) == owners.end()) continue;
-    if (const Instant rest = peer->second.marks_rest; rest > now) {
-      marks_.due = std::min(marks_.due, rest);
-      continue;
-    }
-    lacking[mark.target].push_back(mark.partition);
-    marks_.due = std::min(marks_.due, now + marks_pause);
-  }
-  for (auto& [other, partitions] : lacking) {
-    jobs_.push_back({.reason = RepairReason::marked,
-                     .other = other,
-                     .partitions = std::move(partitions),
-                     .bucket = {}});
-  }
-}
-
-std::optional<AntiEntropy::Job> AntiEntropy::scheduled_job(Instant now) {
-  if (!options_.schedule.enabled || is_paused_) return std::nullopt;
-  for (auto& [node, peer] : peers_) {
-    if (!peer.is_alive || peer.shared.empty() || peer.due > now) continue;
-    if (peer.reason == RepairReason::scheduled && !is_in_window()) {
-      peer.due = now + jittered(window_pause);
-      continue;
-    }
-    peer.due = Instant::max();
-    return Job{.reason = std::exchange(peer.reason, RepairReason::scheduled),
-               .other = node,
-               .partitions = peer.shared,
-               .bucket = {}};
-  }
-  return std::nullopt;
-}
-
-/// Returns a comparison for the unchecked copies. The other owner is drawn at random, so that one
-/// that always fails does not hold up the others.
-std::optional<AntiEntropy::Job> AntiEntropy::checking_job(Instant now) {
-  if (!options_.schedule.enabled || is_paused_ || unchecked_.due() > now) {
-    return std::nullopt;
-  }
-  std::map<NodeId, std::vector<PartitionId>> possible;
-  for (const auto& [partition, other, since] : unchecked_.wanted()) {
-    const auto peer = peers_.find(other);
-    if (peer == peers_.end() || !peer->second.is_alive || refills_.contains(partition)) continue;
-    const bool waits_for_hints =
-        unchecked_.has_backlog() && are_apart(*epoch_, options_.self, other) &&
-        now < std::max(since, peer->second.alive_since) + limits::far_comparison_delay;
-    if (!waits_for_hints) possible[other].push_back(partition);
-  }
-  if (possible.empty()) {
-    unchecked_.rest_until(now + check_pause);
-    return std::nullopt;
-  }
-  const auto drawn =
-      std::next(possible.begin(), static_cast<std::ptrdiff_t>(random_.below(possible.size())));
-  return Job{.reason = RepairReason::unchecked,
-             .other = drawn->first,
-             .partitions = std::move(drawn->second),
-             .bucket = {}};
-}
-
-/// Returns when the next comparison with the peer is due for the sake of sessions.
-Instant AntiEntropy::horizon_due(NodeId node, const Peer& peer) const {
-  const replica::Horizons* horizons = env_.copies.horizons();
-  if (horizons == nullptr || !peer.is_alive || peer.stable.empty() ||
-      !horizons->is_wanted(env_.clock.now())) {
-    return Instant::max();
-  }
-  // After a cut, hints go first, so that records do not cross the link twice.
-  const bool waits_for_hints = unchecked_.has_backlog() && are_apart(*epoch_, options_.self, node);
-  return std::max(peer.horizon_due,
-                  waits_for_hints ? peer.alive_since + limits::far_comparison_delay : Instant());
-}
-
-std::optional<AntiEntropy::Job> AntiEntropy::horizon_job(Instant now) {
-  if (!options_.schedule.enabled || is_paused_) return std::nullopt;
-  const auto due = [this](const auto& peer) { return horizon_due(peer.first, peer.second); };
-  const auto next = std::ranges::min_element(peers_, {}, due);
-  if (next == peers_.end() || due(*next) > now) return std::nullopt;
-  return Job{.reason = RepairReason::sessions,
-             .other = next->first,
-             .partitions = next->second.stable,
-             .bucket = {}};
-}
-
 replica::Horizons::Round AntiEntropy::begin_horizon_round(const Job& job) {
   replica::Horizons* horizons = env_.copies.horizons();
   if (horizons == nullptr) return {};
@@ -463,24 +316,6 @@ replica::Horizons::Round AntiEntropy::begin_horizon_round(const Job& job) {
     if (const auto* copy = env_.copies.copy(partition)) copies.push_back(copy);
   }
   return {.number = horizons->begin_round(copies), .time_ms = env_.copies.agreed_ms()};
-}
-
-bool AntiEntropy::is_in_window() const {
-  const auto& schedule = options_.schedule;
-  if (schedule.from_hour == schedule.to_hour) return true;
-  const auto since = std::chrono::floor<std::chrono::hours>(env_.clock.wall_now());
-  const auto hour = static_cast<std::uint32_t>(since.time_since_epoch().count() % 24);
-  if (schedule.from_hour < schedule.to_hour) {
-    return hour >= schedule.from_hour && hour < schedule.to_hour;
-  }
-  return hour >= schedule.from_hour || hour < schedule.to_hour;
-}
-
-/// Returns the interval with up to 10 percent of random jitter. Without jitter, nodes that started
-/// together would always run their comparisons at the same time.
-Duration AntiEntropy::jittered(Duration interval) {
-  const double factor = 0.9 + 0.2 * random_.unit();
-  return Duration{static_cast<std::int64_t>(static_cast<double>(interval.count()) * factor)};
 }
 
 void AntiEntropy::start_round(Job job, Instant now) {
@@ -513,25 +348,11 @@ void AntiEntropy::start_round(Job job, Instant now) {
 void AntiEntropy::finish_job(Instant now) {
   ++counts_.rounds;
   if (running_->has_failed) ++counts_.rounds_failed;
-  const auto peer = peers_.find(running_->job.other);
-  const bool was_scheduled = peer != peers_.end() && peer->second.due == Instant::max();
-  if (was_scheduled) {
-    const auto interval = options_.schedule.interval;
-    peer->second.due =
-        now + jittered(running_->has_failed ? std::min(failed_retry, interval) : interval);
-  }
-  if (peer != peers_.end() && running_->job.reason == RepairReason::marked) {
-    peer->second.marks_rest = now + std::clamp(now - running_->began, marks_pause, failed_retry);
-  }
-  if (peer != peers_.end() && running_->job.reason == RepairReason::sessions) {
-    peer->second.horizon_due =
-        now + std::clamp<Duration>(2 * (now - running_->began), limits::horizon_rest_least,
-                                   limits::horizon_rest_most);
-  }
-  if (running_->job.reason == RepairReason::unchecked &&
-      running_->made_equal < running_->job.partitions.size()) {
-    unchecked_.rest_until(now + std::clamp(now - running_->began, check_pause, failed_retry));
-  }
+  schedule_.note_end(running_->job,
+                     {.took = now - running_->began,
+                      .has_failed = running_->has_failed,
+                      .made_equal = running_->made_equal},
+                     now);
   const bool was_command = is_command(running_->job);
   running_.reset();
   if (was_command) end_command_if_done();
@@ -635,7 +456,7 @@ void AntiEntropy::on_key(const RepairedKey& key) {
 AntiEntropyStatus AntiEntropy::status() const {
   AntiEntropyStatus out = counts_;
   out.is_enabled = options_.schedule.enabled;
-  out.is_paused = is_paused_;
+  out.is_paused = schedule_.is_paused();
   if (running_) {
     out.running = {.reason = running_->job.reason,
                    .other = running_->job.other,
@@ -732,7 +553,7 @@ Result<std::size_t> AntiEntropy::start(const RepairScope& scope, RepairAction ac
 
 bool AntiEntropy::cancel() {
   if (!command_ || command_->ended) return false;
-  std::erase_if(jobs_, [](const Job& job) { return is_command(job); });
+  std::erase_if(jobs_, is_command);
   if (running_ && is_command(running_->job)) running_.reset();
   command_->is_cancelled = true;
   command_->ended = env_.clock.wall_now();
@@ -786,7 +607,7 @@ void AntiEntropy::count_for_command(const RepairedKey& key) {
 }
 
 void AntiEntropy::end_command_if_done() {
-  const bool goes_on = std::ranges::any_of(jobs_, [](const Job& job) { return is_command(job); });
+  const bool goes_on = std::ranges::any_of(jobs_, is_command);
   if (!goes_on) command_->ended = env_.clock.wall_now();
 }
 

@@ -18,6 +18,7 @@
 #include "node/transfer/anti_entropy/anti_entropy_status.h"
 #include "node/transfer/anti_entropy/damaged_records.h"
 #include "node/transfer/anti_entropy/repair_round.h"
+#include "node/transfer/anti_entropy/repair_schedule.h"
 #include "node/transfer/anti_entropy/unchecked_copies.h"
 #include "node/transfer/anti_entropy/verified.h"
 #include "node/transfer/hinted_handoff/repair_marks.h"
@@ -30,11 +31,8 @@ namespace coterie::transfer {
 /// Runs anti-entropy for one shard (docs/architecture.md, Anti-entropy): it compares this node's
 /// copies with those of the other owners and repairs any differences.
 ///
-/// In each pair of owners, the one with the lower node id starts the comparison. It does so
-/// periodically, and also soon after it has started or the other owner has come back. Copies that
-/// may lack data, and records with a bad checksum, are repaired from the other owners even if
-/// periodic comparisons are disabled. While sessions use this shard, it compares its copies with
-/// all other owners about once a second, which moves their horizons (replica::Horizons).
+/// RepairSchedule says which comparisons are due. Copies that may lack data, and records with a bad
+/// checksum, are repaired from the other owners even if periodic comparisons are disabled.
 ///
 /// A comparison with one other owner is called a round. One round runs at a time, with only a few
 /// requests in flight. Its network traffic and CPU time are throttled, and it pauses while client
@@ -104,7 +102,7 @@ class AntiEntropy {
   Result<std::size_t> accept_loss(std::optional<PartitionId> only);
   /// Suspends the periodic comparisons until resume() is called. Repairs that an operator requests
   /// still run, and copies that may lack data are still repaired.
-  void pause() { is_paused_ = true; }
+  void pause() { schedule_.set_paused(true); }
   void resume();
 
   /// Returns the number of records with a bad checksum that are not repaired yet.
@@ -116,13 +114,7 @@ class AntiEntropy {
   [[nodiscard]] AntiEntropyStatus status() const;
 
  private:
-  struct Job {
-    RepairReason reason = RepairReason::scheduled;
-    NodeId other;
-    std::vector<PartitionId> partitions;
-    RepairAction action = RepairAction::repair;
-    std::optional<BucketId> bucket;
-  };
+  using Job = RepairJob;
   struct Running {
     Job job;
     Instant began;
@@ -133,23 +125,6 @@ class AntiEntropy {
     std::size_t made_equal = 0;
     bool has_failed = false;
     std::unique_ptr<RepairRound> round;
-  };
-  struct Peer {
-    // Partitions for which this node compares its copy with the peer's.
-    std::vector<PartitionId> shared;
-    bool is_alive = false;
-    Instant alive_since;
-    Instant due;
-    RepairReason reason = RepairReason::started;
-    /// Copies that are marked for repair are not compared with this peer again before this time.
-    /// The pause is as long as the last such comparison took, but between 2 and 30 seconds.
-    Instant marks_rest;
-    std::vector<PartitionId> stable;  // all common partitions that are not changing owners
-    Instant horizon_due;
-  };
-  struct MarkTimes {
-    Instant due = Instant::max();
-    Instant read_at = Instant::min();
   };
   struct Refill {
     // How many comparisons with each other owner have completed. Refilling from an owner takes two,
@@ -172,11 +147,6 @@ class AntiEntropy {
 
   bool begin_job(Instant now);
   void add_refills(Instant now);
-  void add_marked(Instant now);
-  std::optional<Job> scheduled_job(Instant now);
-  std::optional<Job> checking_job(Instant now);
-  std::optional<Job> horizon_job(Instant now);
-  [[nodiscard]] Instant horizon_due(NodeId node, const Peer& peer) const;
   [[nodiscard]] replica::Horizons::Round begin_horizon_round(const Job& job);
   void start_round(Job job, Instant now);
   void finish_job(Instant now);
@@ -198,10 +168,10 @@ class AntiEntropy {
   void find_unchecked(bool is_start, Instant now);
   void store_loss(bool has_loss);
   void forget_verified();
-  [[nodiscard]] std::vector<NodeId> other_owners(PartitionId partition) const;
+  [[nodiscard]] std::vector<NodeId> other_owners(PartitionId partition) const {
+    return other_readers(*epoch_, partition, options_.self);
+  }
   [[nodiscard]] RefillQuorum quorum(PartitionId partition) const;
-  [[nodiscard]] bool is_in_window() const;
-  [[nodiscard]] Duration jittered(Duration interval);
 
   Environment env_;
   Options options_;
@@ -212,18 +182,16 @@ class AntiEntropy {
   std::uint64_t bytes_seen_ = 0;
   std::optional<Instant> yielding_since_;
   std::shared_ptr<const Epoch> epoch_;
-  std::map<NodeId, Peer> peers_;
   std::map<PartitionId, Refill> refills_;
   Instant refill_due_;
-  MarkTimes marks_;
   std::deque<Job> jobs_;  // queued comparisons, not including the periodic ones
   std::optional<Running> running_;
   DamagedRecords damaged_;
   VerifiedThrough verified_;
   UncheckedCopies unchecked_;
+  RepairSchedule schedule_;
   std::optional<RepairCommand> command_;
   Instant command_began_;
-  bool is_paused_ = false;
   bool is_pumping_ = false;
   // True if the last comparison was of a marked copy. A periodic comparison that is due then runs
   // before the next marked copy, so that marks cannot delay it forever.
