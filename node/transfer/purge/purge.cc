@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <utility>
+
+#include "base/backoff.h"
 #include "base/planted.h"
 
 namespace coterie::transfer {
@@ -18,11 +20,11 @@ constexpr Duration pause_for_empty_page = 12 * Duration(limits::purge_pause);
 /// removed counters need six rounds.
 constexpr int urgent_burst = 32;
 constexpr Duration urgent_refill = std::chrono::minutes(1);
-/// The pause before an urgent round doubles after each round that seals and folds nothing. The
-/// longest pause exceeds `urgent_refill`, so the budget recovers even if a key always stays urgent.
-constexpr Duration urgent_pause_least = std::chrono::milliseconds(20);
-constexpr int urgent_doublings_most = 12;
-static_assert(urgent_pause_least * (1 << urgent_doublings_most) > urgent_refill);
+/// The pause before an urgent round. It doubles with each such round, and starts over when a round
+/// seals or folds a record. The longest pause exceeds `urgent_refill`, so the budget recovers even
+/// if a key always stays urgent.
+constexpr Backoff urgent_backoff{std::chrono::milliseconds(20), std::chrono::milliseconds(81'920)};
+static_assert(urgent_backoff.most > urgent_refill);
 
 bool seals_or_folds(const PurgeRound& round) {
   if (round.step() != PurgeRound::Step::apply) return round.step() == PurgeRound::Step::fold;
@@ -94,7 +96,7 @@ void Purge::arm_hurry(PartitionId partition) {
   Hurry& own = hurries_[partition];
   if (!own.is_asked || own.is_waiting || hurried_ == partition || own.spent >= urgent_burst) return;
   own.is_waiting = true;
-  own.timer = timers_.start(urgent_pause_least * (1 << own.doublings), [this, partition] {
+  own.timer = timers_.start(urgent_backoff.doubled(own.doublings), [this, partition] {
     ready_.push_back(partition);
     if (!is_busy_) next_partition();
   });
@@ -125,7 +127,7 @@ bool Purge::begin_urgent_partition() {
     own.is_waiting = false;
     if (status_.is_paused || !begin_partition(*hurried_)) continue;
     ++own.spent;
-    own.doublings = std::min(own.doublings + 1, urgent_doublings_most);
+    ++own.doublings;
     arm_refill();
     return true;
   }

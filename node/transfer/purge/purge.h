@@ -152,10 +152,10 @@ class Purge {
   bool is_busy_ = false;  // The shard is working on a partition, in a pass or outside one.
   /// Each partition for which hurry() was called has its own pause and its own budget.
   struct Hurry {
-    bool is_asked = false;    // hurry() was called after the last urgent round began.
-    bool is_waiting = false;  // The timer runs, or the partition is in `ready_`.
-    int spent = 0;            // Each urgent round adds one, and each minute takes one away.
-    int doublings = 0;        // The pause has doubled this many times.
+    bool is_asked = false;        // hurry() was called after the last urgent round began.
+    bool is_waiting = false;      // The timer runs, or the partition is in `ready_`.
+    int spent = 0;                // Each urgent round adds one, and each minute takes one away.
+    std::uint32_t doublings = 0;  // of the pause before the next urgent round
     TimerId timer;
   };
   std::map<PartitionId, Hurry> hurries_;

@@ -4,6 +4,7 @@
 #include <span>
 #include <utility>
 
+#include "base/backoff.h"
 #include "node/transfer/yielding.h"
 #include "ring/transition/entries.h"
 #include "ring/transition/sources.h"
@@ -19,11 +20,7 @@ Throttle throttle_of(std::uint64_t bytes_a_second) {
   return {rate, std::max<std::uint64_t>(1, rate / burst_part)};
 }
 
-Duration back_off(unsigned failures) {
-  const Duration pause =
-      limits::stream_back_off_least * (1U << std::min(failures == 0 ? 0 : failures - 1, 10U));
-  return std::min<Duration>(pause, limits::stream_back_off_most);
-}
+constexpr Backoff stream_backoff{limits::stream_back_off_least, limits::stream_back_off_most};
 
 }  // namespace
 
@@ -435,9 +432,10 @@ void Streams::on_failed(Incoming& incoming, const Error& error) {
   incoming.session = 0;
   incoming.why = short_name(incoming.current) + ": " + error.message;
   auto& source = incoming.sources.at(incoming.current);
-  source.retry_at = env_.clock.now() + back_off(++source.failures);
-  incoming.is_starting = error.reason == ErrorReason::stream_too_early &&
-                         back_off(source.failures) < limits::stream_back_off_most;
+  const Duration pause = stream_backoff.doubled(source.failures++);
+  source.retry_at = env_.clock.now() + pause;
+  incoming.is_starting =
+      error.reason == ErrorReason::stream_too_early && pause < stream_backoff.most;
 }
 
 /// Pauses a stream because this node is temporarily unable to store the partition's records. The
