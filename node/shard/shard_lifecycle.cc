@@ -12,12 +12,9 @@ namespace {
 /// Returns true if the table stores no keys for encryption yet. If the read finds a damaged file,
 /// this function salvages the file and reads again.
 Result<bool> lacks_data_keys(Table& table) {
-  for (;;) {
-    const auto keys = table.get(Space::meta, DataKeys::meta_key);
-    if (keys) return !keys->has_value();
-    const auto mended = keys.error().code == ErrorCode::corrupt ? table.salvage() : false;
-    if (!mended || !*mended) return std::unexpected(mended ? keys.error() : mended.error());
-  }
+  const auto keys = with_salvage(table, [&] { return table.get(Space::meta, DataKeys::meta_key); });
+  if (!keys) return std::unexpected(keys.error());
+  return !keys->has_value();
 }
 
 }  // namespace

@@ -78,14 +78,8 @@ LogStore::~LogStore() = default;
 
 Result<std::unique_ptr<LogStore>> LogStore::open(const LogStoreParts& parts,
                                                  const LogStoreOptions& options) {
-  while (true) {
-    auto store = recover(parts, options);
-    if (store || store.error().code != ErrorCode::corrupt) return store;
-    // Loading the trees or replaying the log may have met a damaged file of the table.
-    const auto has_salvaged = parts.table.salvage();
-    if (!has_salvaged) return std::unexpected(has_salvaged.error());
-    if (!*has_salvaged) return store;
-  }
+  // Loading the trees or replaying the log may meet a damaged file of the table.
+  return with_salvage(parts.table, [&] { return recover(parts, options); });
 }
 
 Result<std::unique_ptr<LogStore>> LogStore::recover(const LogStoreParts& parts,

@@ -137,4 +137,17 @@ class Table : public TableView {
   virtual void cancel_compaction() {}
 };
 
+/// Calls `attempt`, which returns a Result. If it fails because of a damaged file of the table,
+/// salvages that file and calls it again. Use this only while the checkpoint thread is idle.
+template <class Attempt>
+[[nodiscard]] auto with_salvage(Table& table, const Attempt& attempt) -> decltype(attempt()) {
+  for (;;) {
+    auto result = attempt();
+    if (result || result.error().code != ErrorCode::corrupt) return result;
+    const auto has_salvaged = table.salvage();
+    if (!has_salvaged) return std::unexpected(has_salvaged.error());
+    if (!*has_salvaged) return result;
+  }
+}
+
 }  // namespace coterie

@@ -73,20 +73,20 @@ Result<void> clear_plain_entries(Table& table, std::span<const Bucket> buckets) 
                       "was changed");
     }
   }
-  for (;;) {
+  const auto erase = [&] {
     // A scan fails until the losses are taken. They stay stored for the store's recovery.
     (void)table.take_losses();
-    auto done = erase_dropped_entries(table, buckets);
+    return erase_dropped_entries(table, buckets);
+  };
+  for (;;) {
+    auto done = with_salvage(table, erase);
     if (done || done.error().code != ErrorCode::corrupt) return done;
-    const auto mended = table.salvage();
     // The erasure's own commits may have salvaged the file.
-    if (mended && (*mended || table.has_new_losses())) continue;
-    if (!mended && mended.error().code != ErrorCode::corrupt)
-      return std::unexpected(mended.error());
+    if (table.has_new_losses()) continue;
     return fail(ErrorCode::invalid_argument,
                 "storage.key_file is set, but readable terms of a dropped index may remain in a "
                 "damaged part of the table: " +
-                    (mended ? done.error() : mended.error()).message +
+                    done.error().message +
                     ". Start this node without the key, and run `cluster-admin compact` first");
   }
 }
