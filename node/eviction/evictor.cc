@@ -73,7 +73,7 @@ void Evictor::follow_view() {
 }
 
 Duration Evictor::busy_pause() const {
-  // Each step may send a message to each node.
+  // Each step may send a message to each node, so a larger cluster takes fewer steps.
   return limits::eviction_step * (1 + std::ssize(alive_) / 4);
 }
 
@@ -143,7 +143,7 @@ bool Evictor::begin(const Write& write) {
 }
 
 void Evictor::delay(const Write& write, Instant until, std::move_only_function<void()> resume) {
-  // The low bits tell the shards apart.
+  // Tickets order the waiting writes of all shards by time. The low 16 bits break ties.
   const auto now_ms =
       static_cast<std::uint64_t>(shard_.clock().wall_now().time_since_epoch().count());
   const Shard::Options& self = shard_.options();
@@ -235,14 +235,16 @@ std::uint64_t Evictor::room_for(const Bucket& bucket, const Assessment& assessme
   const std::uint64_t slack = bucket.max_bytes / 100 * limits::eviction_slack_percent + 1;
   const std::uint64_t most = bucket.max_bytes + std::min(slack, ~bucket.max_bytes);
   if (assessment.bytes >= most) {
-    // Far above its limit, a bucket accepts half as many bytes as eviction frees. The freed bytes
-    // include index entries, but the pacer counts writes without them.
+    // The bucket is far above its limit and must shrink, so writes get half of the freed bytes.
+    // The pacer counts a write without its index entries, so their share is taken off first.
     const std::uint64_t percent = 100 + shard_.store().counts()->index_share(bucket.id, 100);
     return freed_bytes * 50 / percent;
   }
-  // Once a bucket is half full, its keys show which shards get the writes.
+  // The shards that write share the room. Once a bucket is half full, assume that these are the
+  // shards that hold its keys.
   std::size_t writers = assessment.bytes < most / 2 ? alive_shards_ : assessment.holders;
-  // If many large writes saved up side by side, they would empty the bucket before any began.
+  // Only the oldest waiting write may collect more room now. If many large writes collected room
+  // at the same time, eviction would empty the bucket before any of them began.
   if (assessment.saved_bytes > bucket.max_bytes / 100 * limits::eviction_ahead_percent) {
     if (!assessment.has_first_ticket) return 0;
     writers = 1;

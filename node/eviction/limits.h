@@ -38,16 +38,16 @@ inline constexpr std::uint64_t eviction_slack_percent = 4;
 /// A shard spreads its part of that room over this many steps, because it hears late of the writes
 /// of other shards.
 inline constexpr std::size_t eviction_lag_steps = 3;
-/// The other shards keep room for a running write for this many steps. That is at least a second,
-/// because a transaction can take so long in a busy cluster.
+/// After a write has begun, the other shards keep room for it until it ends, but for at most this
+/// many steps. They last at least a second, because a transaction can take that long under load.
 inline constexpr std::size_t eviction_announced_steps = 100;
 /// Small writes may take this part of a step's room to pass a large one, if at most so many wait.
 inline constexpr std::uint64_t eviction_passing_percent = 25;
 inline constexpr std::size_t eviction_passed_writes = 64;
 /// Eviction makes room for the writes that wait, up to this many percent of the limit.
 inline constexpr std::uint64_t eviction_ahead_percent = 10;
-/// Eviction frees at most this many percent of the limit for Pacer::saved_bytes(). A waiting write
-/// may only replace a key, so without this bound the bucket could be emptied in vain.
+/// To make room for waiting writes (Pacer::saved_bytes()), eviction frees at most this many percent
+/// of the limit. Without this bound, a large write that only replaces a key could empty the bucket.
 inline constexpr std::uint64_t eviction_saved_percent = 30;
 
 /// Background work reads this many records in a step. Urgent work reads several such pages.

@@ -37,7 +37,7 @@ class Pacer {
   void delay(const Write& write, Instant until, std::uint64_t ticket, Resume resume) {
     held_.push_back({write, now_ + (until - now_) / 2, until, ticket, std::move(resume)});
   }
-  /// Counts bytes as running, without taking room for them.
+  /// Counts a write that cannot be delayed. It takes no room, but counts as running until end().
   void announce(std::size_t bytes) {
     begun_.bytes.back() += bytes;
     running_bytes_ += bytes;
@@ -68,9 +68,9 @@ class Pacer {
     }
     return due;
   }
-  /// Returns the room that all shards must keep for the waiting writes. A write that has waited for
-  /// half of its time counts with its whole size. Otherwise only the first write counts, with the
-  /// room that it has collected.
+  /// Returns how many bytes all shards must keep free for the writes that wait here. A write is
+  /// urgent once half of its time has passed, and then counts with its whole size. If the first
+  /// write in the queue is not urgent, it counts with the room that it has collected so far.
   [[nodiscard]] std::uint64_t saved_bytes() const {
     std::uint64_t bytes = held_.empty() || is_urgent(held_.front()) ? 0 : first_room_bytes();
     for (const Held& write : held_) bytes += is_urgent(write) ? write.bytes : 0;
@@ -108,6 +108,7 @@ class Pacer {
   [[nodiscard]] std::uint64_t first_room_bytes() const {
     return held_.empty() ? 0 : std::min<std::uint64_t>(room_bytes_, held_.front().bytes);
   }
+  /// Returns the size of the running writes for which the other shards still keep room.
   [[nodiscard]] std::uint64_t announced_bytes() const {
     return std::min(running_bytes_, begun_.sum());
   }
