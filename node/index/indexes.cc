@@ -204,15 +204,13 @@ void Indexes::confirm() {
   bool must_save = false;
   for (const auto& [index, change, is_passed, leaves_entries] : drafted_) {
     index->progress.counts += change;
-    if (is_passed) index->progress.passed += change;
+    // An earlier write of this batch may have begun a new scrub, which has passed no key yet.
+    if (is_passed && !index->progress.next_key.empty()) index->progress.passed += change;
     index->unsaved_bytes += change.bytes;
     note_unsaved(*index);
     must_save = must_save || leaves_entries || has_drifted(*index);
-  }
-  // A new scrub has passed none of these writes, so it begins after they are counted.
-  for (const auto& each : drafted_) {
-    if (!each.leaves_entries) continue;
-    each.index->begin_scrub();
+    if (!leaves_entries) continue;
+    index->begin_scrub();
     if (on_work_) on_work_();
   }
   drafted_.clear();

@@ -97,16 +97,31 @@ TEST_CASE("the entries that a large batch of erasures leaves behind go by themse
   Bytes numbers = "[0";
   for (std::size_t i = 1; i < limits::index_terms; ++i) numbers += "," + std::to_string(i);
   std::vector<Write> erasures;
-  for (std::size_t i = 0; i < limits::index_erasures_a_batch / limits::index_terms + 2; ++i) {
+  for (std::size_t i = 0; i < limits::index_erasures_a_batch / limits::index_terms + 3; ++i) {
     store.put(std::to_string(i), {numbers + "]"});
     const Bytes key = key_for(std::to_string(i));
     const auto digest = peek_digest(key, store.copy.record_at(key));
     erasures.push_back({.key = key, .old_leaf_hash = leaf_hash(key, digest.value_or(0))});
   }
+  // The last write is a delete. It changes the counts after an erasure has begun a new scrub.
+  Write& last = erasures.back();
+  last.value = version_of(last.key, ++store.writes, {});
+  last.new_leaf_hash = leaf_hash(last.key, peek_digest(last.key, *last.value).value_or(0));
+  const Progress& progress = store.copy.indexes().kept().begin()->second.progress;
+  SUBCASE("without a scrub") {}
+  SUBCASE("while a scrub has passed the erased records") {
+    store.copy.add_fillers(Token{UINT64_MAX});
+    store.copy.indexes().begin_scrub();
+    while (progress.next_key <= store.truth.records.rbegin()->first) {
+      store.copy.step();
+      REQUIRE(progress.phase == Phase::rewriting);
+    }
+  }
   std::vector<Write> batch = erasures;
   store.copy.indexes().draft(erasures, batch);
   REQUIRE(store.copy.store.append(batch));
   store.copy.indexes().confirm();
+  CHECK(progress.passed == Counts());
   CHECK(store.keys_in(Section::entries) > 0);
   CHECK(store.copy.indexes().bytes_of(shop) == 0);
   store.copy.restart();
