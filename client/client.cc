@@ -11,7 +11,7 @@
 #include "base/env/uv/uv_loop.h"
 #include "base/env/uv/uv_transport.h"
 #include "base/limits.h"
-#include "client/core/client_tls.h"
+#include "client/core/connections/client_tls.h"
 #include "client/core/core.h"
 #include "client/core/core_access.h"
 #include "client/core/log_in.h"

@@ -6,7 +6,7 @@
 #include "base/address.h"
 #include "bench/protocols/session.h"
 #include "bench/workload/key_space.h"
-#include "client/core/client_tls.h"
+#include "client/core/connections/client_tls.h"
 #include "client/options.h"
 
 namespace coterie::bench {

@@ -15,7 +15,7 @@
 #include "client/callback.h"
 #include "client/changes.h"
 #include "client/core/backup_request.h"
-#include "client/core/links.h"
+#include "client/core/connections/links.h"
 #include "client/core/session_use.h"
 #include "client/query.h"
 #include "client/requests.h"

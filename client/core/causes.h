@@ -5,8 +5,8 @@
 
 #include "base/error.h"
 #include "client/core/call.h"
-#include "client/core/links.h"
-#include "client/core/ring_source.h"
+#include "client/core/connections/links.h"
+#include "client/core/connections/ring_source.h"
 
 namespace coterie::client {
 

@@ -7,9 +7,9 @@
 #include "base/instant.h"
 #include "base/random.h"
 #include "client/core/call.h"
-#include "client/core/links.h"
+#include "client/core/connections/links.h"
+#include "client/core/connections/ring.h"
 #include "client/core/node_health.h"
-#include "client/core/ring.h"
 #include "client/options.h"
 
 namespace coterie::client {

@@ -8,7 +8,7 @@
 #include "base/env/clock.h"
 #include "base/wire/write_window.h"
 #include "client/core/call.h"
-#include "client/core/ring.h"
+#include "client/core/connections/ring.h"
 
 namespace coterie::client {
 

@@ -18,7 +18,7 @@ S3 = (*NODE, "node/accounts", "node/config", "node/ports/http", "node/ports/s3/*
 REST = (*NODE, "node/accounts", "node/config", "node/ports/http", "node/peers", "node/ports/rest/*",
         "node/service", "node/index")
 TRANSFER = (*SEAMS, "ring/*", *STORE, "node/replica", "node/transfer")
-SDK = (*MACHINE, "ring/*", "redis_formats/*", "client", "client/core")
+SDK = (*MACHINE, "ring/*", "redis_formats/*", "client", "client/core/*")
 ADMIN_TOOL = (*SDK, "tools/cli", "tools/cluster_admin", "tools/cluster_admin/views")
 BENCH = (*SDK, "tools/cli", "bench")
 
@@ -172,6 +172,7 @@ ARROWS = {
     "client": (*SDK, "client/feed"),
     "client/feed": SDK,
     "client/core": SDK,
+    "client/core/connections": (*MACHINE, "ring/*", "client"),
     "client/examples": (),  # they include the installed headers, as users do
 
     "tools": (),

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "client/client.h"
+#include "client/core/connections/ring.h"
 #include "client/core/core_access.h"
-#include "client/core/ring.h"
 
 namespace coterie::backup {
 

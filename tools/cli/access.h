@@ -6,7 +6,7 @@
 
 #include "base/address.h"
 #include "base/error.h"
-#include "client/core/client_tls.h"
+#include "client/core/connections/client_tls.h"
 #include "client/options.h"
 
 namespace CLI {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "client/core/window.h"
+#include "client/core/connections/window.h"
 #include "tests/unit/client/fake_cluster.h"
 
 namespace coterie::overload_test {

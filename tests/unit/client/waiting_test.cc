@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "client/core/window.h"
+#include "client/core/connections/window.h"
 #include "tests/unit/client/fake_cluster.h"
 
 /// Tests of calls that wait. Either the client may not send to the node for a while, or the node

@@ -1,4 +1,4 @@
-#include "client/core/client_tls.h"
+#include "client/core/connections/client_tls.h"
 
 #include "base/env/tls/tls.h"
 

@@ -1,4 +1,4 @@
-#include "client/core/window.h"
+#include "client/core/connections/window.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "client/core/ring.h"
+#include "client/core/connections/ring.h"
 
 #include <algorithm>
 #include <utility>

@@ -14,9 +14,9 @@
 #include "base/env/transport.h"
 #include "base/limits.h"
 #include "base/random.h"
-#include "client/core/ring.h"
-#include "client/core/unanswered.h"
-#include "client/core/window.h"
+#include "client/core/connections/ring.h"
+#include "client/core/connections/unanswered.h"
+#include "client/core/connections/window.h"
 #include "client/results.h"
 
 namespace coterie::client {

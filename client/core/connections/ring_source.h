@@ -12,7 +12,7 @@
 #include "base/env/timers.h"
 #include "base/env/transport.h"
 #include "base/random.h"
-#include "client/core/ring.h"
+#include "client/core/connections/ring.h"
 #include "client/results.h"
 
 namespace coterie::client {

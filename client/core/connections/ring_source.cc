@@ -1,4 +1,4 @@
-#include "client/core/ring_source.h"
+#include "client/core/connections/ring_source.h"
 
 #include <algorithm>
 #include <utility>

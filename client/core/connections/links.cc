@@ -1,4 +1,4 @@
-#include "client/core/links.h"
+#include "client/core/connections/links.h"
 
 #include <algorithm>
 #include <string>
