@@ -12,8 +12,6 @@ namespace {
 /// A linearizable call may cross the link between sites several times.
 constexpr int attempt_factor_between_sites = 5;
 
-}  // namespace
-
 Duration attempt_time(const Call& call, const Epoch& epoch, const Bucket& bucket, Duration usual) {
   if (call.is_query()) {
     // A node works on a query for up to query_try_time, or half of the deadline.
@@ -24,6 +22,13 @@ Duration attempt_time(const Call& call, const Epoch& epoch, const Bucket& bucket
   if (!bucket.is_linearizable() || (epoch.sites().size() < 2 && epoch.new_sites().size() < 2))
     return usual;
   return std::clamp((call.deadline - call.began) / 2, usual, attempt_factor_between_sites * usual);
+}
+
+}  // namespace
+
+Instant attempt_end(const Call& call, const Epoch& epoch, const Bucket& bucket, Duration usual) {
+  if (call.is_bound() || call.is_watch() || call.only_target()) return call.deadline;
+  return std::min(call.deadline, call.sent + attempt_time(call, epoch, bucket, usual));
 }
 
 Duration pause_before(const Call& call, bool was_sent, const RetryOptions& retry, Random& random) {
@@ -43,6 +48,23 @@ std::optional<Duration> pause_at_rate_limit(const Call& call, Instant now,
   const Backoff backoff{.least = retry.backoff_least, .most = retry.backoff_most};
   const Duration spread = named + jitter(random, named / 2);
   return std::min(most, std::max(spread, backoff.pause(call.rate_refusals, random)));
+}
+
+void note_silence(Links& links, const Call& call, Instant now) {
+  if (call.has_own_pace()) return;
+  links.on_silence(call.target, call.is_write(), now - call.sent, now);
+}
+
+void note_late_error(Links& links, const Call& call, ErrorCode code, Instant now) {
+  const bool is_late = code == ErrorCode::expired || code == ErrorCode::unavailable ||
+                       code == ErrorCode::unknown_outcome;
+  if (!is_late || call.has_own_pace()) return;
+  links.on_late_error(call.target, call.is_write(), now - call.sent, now);
+}
+
+bool comes_too_late(const Links& links, const Call& call, Instant now) {
+  const Duration left = call.deadline - now;
+  return call.asked.empty() && now - call.began > left && left < 2 * links.latency(call.target);
 }
 
 }  // namespace coterie::client

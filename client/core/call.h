@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <variant>
 #include <vector>
 
@@ -48,8 +49,8 @@ struct ApplyCall {
 /// A request for one page of a scan. All records of a page are in one partition.
 struct ScanCall {
   Range range;
-  PartitionId partition;           // the partition to scan, if the range has no partition key
-  Bytes cursor;                    // the scan cursor returned by the node
+  PartitionId partition{};         // the partition to scan, if the range has no partition key
+  Bytes cursor{};                  // the scan cursor returned by the node
   std::uint64_t cursor_order = 0;  // ScanPlace::order of the caller's cursor
   std::uint64_t order = 0;         // the same for the bucket that the last attempt has asked
   ScanOptions options;
@@ -91,11 +92,10 @@ struct FrameCall {
 /// A call in progress, from its start to its callback.
 struct Call {
   enum class State : std::uint8_t {
-    // the call waits for the ring, or because too many calls are in flight (Options::in_flight)
-    queued,
-    waiting,  // the call waits until the connection to its node can take another request
-    sent,
-    pausing,  // waiting until the next retry is due
+    queued,   // waits for the first ring, or until fewer than Options::in_flight calls run
+    waiting,  // waits until the connection to its node can take another request
+    sent,     // waits for the answer
+    pausing,  // waits until the next attempt is due
   };
   using Request = std::variant<GetCall, WriteCall, ScanCall, ApplyCall, BackupCall, FrameCall,
                                RemoveRangeCall, FindCall>;
@@ -179,5 +179,53 @@ struct Call {
     return apply != nullptr && apply->batch.after_revision;
   }
 };
+
+/// Joins lambdas into one function for std::visit(), with a lambda for each kind of request.
+template <class... F>
+struct Visitor : F... {
+  using F::operator()...;
+};
+template <class... F>
+Visitor(F...) -> Visitor<F...>;
+
+[[nodiscard]] bool is_goodbye(const Call::Request& request);
+/// Returns the name of the bucket that a request is for.
+[[nodiscard]] const std::string& bucket_of(const Call::Request& request);
+/// Returns the partition that a request is for.
+[[nodiscard]] PartitionId partition_of(const Call::Request& request, const Epoch& epoch,
+                                       BucketId bucket);
+/// Notes under which ring a try is sent, for keeps_coordinator().
+void note_ring(Call& call, const Epoch& epoch, BucketId bucket);
+/// Returns true if the node that got the last try has coordinated the call's partition ever since,
+/// as far as the client knows. Otherwise it might forward a retry to a node that has not seen it.
+[[nodiscard]] bool keeps_coordinator(const Call& call, const Epoch& epoch);
+/// Returns true if the target of the call owns its partition, and so is not a fallback.
+[[nodiscard]] bool asks_owner(const Call& call, const Epoch& epoch);
+/// Returns how much memory a request takes while it is in progress.
+[[nodiscard]] std::size_t bytes_of(const Call::Request& request);
+/// Calls the request's callback with the error.
+void fail_with(Call::Request request, Error error);
+
+/// Replaces the siblings of `read` by what the resolver makes of them, and returns the write that
+/// stores this. The result expires when the last sibling would have.
+[[nodiscard]] Write resolve_siblings(Key key, GetResult& read, const Resolver& resolver);
+
+/// The position at which a scan continues. A client's Cursor encodes it as: u8 version, u32
+/// partition, since version 2 the order as u64, and the server's cursor.
+struct ScanPlace {
+  PartitionId partition;
+  Bytes cursor;
+  /// Identifies the order of the bucket's partition keys, which a restore changes. It is 0 in the
+  /// scan of one partition key, and in cursors of version 1.
+  std::uint64_t order = 0;
+};
+[[nodiscard]] Cursor encode_place(const ScanPlace& place);
+/// Makes a scan begin at the cursor, which may be empty. Error: `invalid_argument` if the cursor is
+/// not one that such a scan returned.
+[[nodiscard]] Result<void> continue_at(ScanCall& scan, const Cursor& cursor);
+
+/// Returns the call for a transaction. If it has one partition key, the call is a plain batch.
+[[nodiscard]] ApplyCall transaction_call(Transaction transaction, const ApplyOptions& options,
+                                         Callback<Applied> done);
 
 }  // namespace coterie::client

@@ -1,6 +1,7 @@
 #include "client/core/causes.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace coterie::client {
 
@@ -21,6 +22,51 @@ Error last_error_of(const Call& call) {
   Error told = *call.last_sent_error;
   told.message += " (tried again elsewhere: " + call.last_error->message + ")";
   return told;
+}
+
+Error cannot_repeat(const Call& call) {
+  return {.code = ErrorCode::unknown_outcome,
+          .message = (call.last_sent_error ? call.last_sent_error->message : "no answer") +
+                     "; the client cannot try it again, because the asked node has restarted or "
+                     "the ring has changed"};
+}
+
+Error with_outcome(const Call& call, Error error) {
+  // If an owner refuses a register change with a final error, we know that no earlier attempt was
+  // executed either. Had one been executed, even by another owner, this owner would have recognised
+  // the request as a retry. A refusal of the user comes before that check.
+  const bool is_denied =
+      error.code == ErrorCode::unauthenticated || error.code == ErrorCode::forbidden;
+  const bool is_decided = call.change != 0 && error.code != ErrorCode::expired && !is_denied &&
+                          executed(error.code) == Executed::no && !retryable(error.code);
+  if (call.is_in_doubt && !is_decided) {
+    error = {.code = ErrorCode::unknown_outcome,
+             .message = "it is not known whether the write was executed (" + error.message +
+                        (call.removes_range() ? "); you may repeat it"
+                                              : "); read the key before writing it again"),
+             .retry_after_ms = is_over_rate_limit(error) ? error.retry_after_ms : 0,
+             .reason = error.reason};
+  } else if (error.code == ErrorCode::io || error.code == ErrorCode::closed ||
+             error.code == ErrorCode::unknown_outcome) {
+    // Here it is certain that the call wrote nothing, but these error codes would suggest that it
+    // might have. Report `unavailable` instead.
+    error.code = ErrorCode::unavailable;
+  }
+  return error;
+}
+
+Error Causes::expiry(const Call& call) const {
+  const bool has_left = call.state != Call::State::waiting || !call.asked.empty();
+  const auto unreached = has_left ? std::nullopt : links_.unreached(call.target);
+  std::string message = "no answer within the deadline";
+  if (unreached) {
+    message += "; " + unreached->message;
+  } else if (call.last_error) {
+    message += "; before that: " + last_error_of(call).message;
+  }
+  const bool was_unreachable = call.asked.empty() && call.last_error;
+  return {.code = was_unreachable ? ErrorCode::unavailable : ErrorCode::expired,
+          .message = std::move(message)};
 }
 
 void Causes::on_closed(const Error& why) {

@@ -18,6 +18,13 @@ namespace coterie::client {
 /// with the last error appended to its message.
 [[nodiscard]] Error last_error_of(const Call& call);
 
+/// Returns the error of a write in doubt whose node can no longer recognize a retry.
+[[nodiscard]] Error cannot_repeat(const Call& call);
+
+/// Returns the error with which a call ends. Its code is `unknown_outcome` exactly if the call may
+/// have written something.
+[[nodiscard]] Error with_outcome(const Call& call, Error error);
+
 /// Names the cause of a failed call. The last error of a call is often only a symptom: a closed
 /// connection, or a deadline that has passed. All connections of the client together show more.
 class Causes {
@@ -29,6 +36,8 @@ class Causes {
   /// Call this when no node has given the ring.
   void on_unreachable(const Error& why) { common_ = why; }
 
+  /// Returns the error of a call whose deadline has passed.
+  [[nodiscard]] Error expiry(const Call& call) const;
   /// Returns the error to report for a call that has failed with `error`.
   [[nodiscard]] Error explain(const Call& call, Error error) const;
 

@@ -6,7 +6,7 @@
 
 #include "base/limits.h"
 #include "client/core/attempt_times.h"
-#include "client/core/find_request.h"
+#include "client/core/request_checks.h"
 
 namespace coterie::client {
 namespace {
@@ -23,22 +23,9 @@ RequestId draw_request_id(Random& random) {
 
 using namespace std::chrono_literals;
 
-/// The maximum safety margin that is subtracted from the deadline sent to a node. It leaves time
-/// for the answer to reach the client before the call times out.
-constexpr std::chrono::milliseconds answer_margin_most = 100ms;
-
 /// A node counts as silent if it has not answered for `slow_answers` times its recent average
 /// latency. The client waits at least RetryOptions::read_attempt before it concludes that.
 constexpr int slow_answers = 4;
-
-/// A refused log-in is tried at other nodes, because one node may not know a new password yet.
-constexpr std::uint32_t log_in_tries = 3;
-
-std::uint32_t wire_deadline_ms(Duration left) {
-  const auto left_ms = std::chrono::duration_cast<std::chrono::milliseconds>(left);
-  const auto margin = std::min(left_ms / 10, answer_margin_most);
-  return static_cast<std::uint32_t>(std::max<std::int64_t>(1, (left_ms - margin).count()));
-}
 
 }  // namespace
 
@@ -144,24 +131,9 @@ void ClientCore::write(Write write, const PutOptions& options, Callback<PutResul
 
 void ClientCore::scan(Range range, const Cursor& cursor, const ScanOptions& options,
                       Callback<ScanPage> done) {
-  auto place = decode_place(cursor);
-  ScanCall call{.range = std::move(range),
-                .partition = PartitionId{0},
-                .cursor = {},
-                .options = options,
-                .done = std::move(done)};
-  if (call.range.partition) call.partition = *call.range.partition;
-  if (!cursor.bytes.empty() && place) {
-    if (call.range.partition && place->partition != call.partition) {
-      place =
-          fail(ErrorCode::invalid_argument, "the cursor belongs to a scan of another partition");
-    } else {
-      call.partition = place->partition;
-      call.cursor = std::move(place->cursor);
-      call.cursor_order = place->order;
-    }
-  }
-  start(std::move(call), options.deadline, place ? Result<void>() : std::unexpected(place.error()));
+  ScanCall call{.range = std::move(range), .options = options, .done = std::move(done)};
+  const Result<void> checked = continue_at(call, cursor);
+  start(std::move(call), options.deadline, checked);
 }
 
 void ClientCore::apply(Batch batch, const ApplyOptions& options, Callback<Applied> done) {
@@ -211,13 +183,7 @@ void ClientCore::start(Call::Request request, std::optional<std::chrono::millise
 }
 
 Result<void> ClientCore::accept(const Call::Request& request, std::chrono::milliseconds time) {
-  if (time <= std::chrono::milliseconds(0) || time > limits::request_deadline_most) {
-    return fail(
-        ErrorCode::invalid_argument,
-        "a deadline must be between 1 and " +
-            std::to_string(std::chrono::milliseconds(limits::request_deadline_most).count()) +
-            " ms");
-  }
+  if (time <= 0ms || time > limits::request_deadline_most) return wrong_deadline();
   if (calls_.size() >= limits::client_calls || bytes_ >= limits::client_bytes) {
     return fail(ErrorCode::overloaded,
                 "too many calls are in progress in this client; wait for some to end");
@@ -332,46 +298,16 @@ void ClientCore::expire(Call& call) {
   const bool has_waited = call.state == Call::State::waiting && call.asked.empty();
   if (has_waited && links_.latency(call.target) > Duration::zero()) return shed(call);
   ++counters_.deadlines_passed;
-  if (call.state == Call::State::sent) note_silence(call, env_.clock.now());
+  if (call.state == Call::State::sent) note_silence(links_, call, env_.clock.now());
   if (call.is_write() && call.state == Call::State::sent) call.is_in_doubt = true;
-  const bool has_left = call.state != Call::State::waiting || !call.asked.empty();
-  const auto unreached = has_left ? std::nullopt : links_.unreached(call.target);
-  std::string message = "no answer within the deadline";
-  if (unreached) {
-    message += "; " + unreached->message;
-  } else if (call.last_error) {
-    message += "; before that: " + last_error_of(call).message;
-  }
-  const bool was_unreachable = call.asked.empty() && call.last_error;
-  finish(call, {.code = was_unreachable ? ErrorCode::unavailable : ErrorCode::expired,
-                .message = std::move(message)});
+  finish(call, causes_.expiry(call));
 }
 
 void ClientCore::finish(Call& call, Error error) {
   ++counters_.failed;
   in_doubt_.on_failed(call);
-  error = causes_.explain(call, std::move(error));
-  // If an owner refuses a register change with a final error, we know that no earlier attempt was
-  // executed either. Had one been executed, even by another owner, this owner would have recognised
-  // the request as a retry. A refusal of the user comes before that check.
-  const bool is_denied =
-      error.code == ErrorCode::unauthenticated || error.code == ErrorCode::forbidden;
-  const bool is_decided = call.change != 0 && error.code != ErrorCode::expired && !is_denied &&
-                          executed(error.code) == Executed::no && !retryable(error.code);
-  if (call.is_in_doubt && !is_decided) {
-    ++counters_.in_doubt;
-    error = {.code = ErrorCode::unknown_outcome,
-             .message = "it is not known whether the write was executed (" + error.message +
-                        (call.removes_range() ? "); you may repeat it"
-                                              : "); read the key before writing it again"),
-             .retry_after_ms = is_over_rate_limit(error) ? error.retry_after_ms : 0,
-             .reason = error.reason};
-  } else if (error.code == ErrorCode::io || error.code == ErrorCode::closed ||
-             error.code == ErrorCode::unknown_outcome) {
-    // Here it is certain that the call wrote nothing, but these error codes would suggest that it
-    // might have. Report `unavailable` instead.
-    error.code = ErrorCode::unavailable;
-  }
+  error = with_outcome(call, causes_.explain(call, std::move(error)));
+  if (error.code == ErrorCode::unknown_outcome) ++counters_.in_doubt;
   fail_with(take_out(call), std::move(error));
 }
 
@@ -462,7 +398,7 @@ void ClientCore::wait_for(Call& call, const Target& target) {
 
 bool ClientCore::drop_late(CallId id) {
   Call* call = find(id);
-  if (call == nullptr || !comes_too_late(*call, env_.clock.now())) return false;
+  if (call == nullptr || !comes_too_late(links_, *call, env_.clock.now())) return false;
   // The link has already taken this call out of its queue. Leave the state `waiting`, so that
   // ending the call does not try to take it out again.
   call->state = Call::State::pausing;
@@ -481,11 +417,7 @@ std::optional<Bytes> ClientCore::next_frame(CallId id, TryId try_id, RunId run,
   const Epoch& epoch = *source_.ring().epoch;
   if (call->is_in_doubt && call->is_bound() &&
       (run != call->run || !keeps_coordinator(*call, epoch))) {
-    std::string before = call->last_sent_error ? call->last_sent_error->message : "no answer";
-    finish(*call, {.code = ErrorCode::unknown_outcome,
-                   .message = std::move(before) +
-                              "; the client cannot try it again, because the asked node has "
-                              "restarted or the ring has changed"});
+    finish(*call, cannot_repeat(*call));
     return std::nullopt;
   }
   if (now >= call->deadline) {
@@ -514,82 +446,13 @@ std::optional<Bytes> ClientCore::next_frame(CallId id, TryId try_id, RunId run,
   call->run = run;
   note_ring(*call, epoch, bucket->id);
   call->asked.push_back(call->target.node);
-  // Call frame_of() before is_bound(), because it gives a linearizable write its sequence number. A
-  // write without that number counts as bound: it cannot be retried at another node.
-  Bytes frame = frame_of(*call, *bucket, try_id, now);
-  const Duration attempt = attempt_time(*call, epoch, *bucket, options_.retry.read_attempt);
-  call->next_step = call->is_bound() || call->is_watch() || call->only_target()
-                        ? call->deadline
-                        : std::min(call->deadline, now + attempt);
+  // Call frame_of() first, because it gives a linearizable write its sequence number. A write
+  // without that number counts as bound: it cannot be retried at another node.
+  Bytes frame = frame_of(*call, *bucket, source_.ring(), links_, changes_);
+  call->next_step = attempt_end(*call, epoch, *bucket, options_.retry.read_attempt);
   arm(*call, call->next_step, now);
   ++counters_.tries;
   return frame;
-}
-
-Bytes ClientCore::frame_of(Call& call, const Bucket& bucket, TryId try_id, Instant now) {
-  const wire::Envelope envelope{.request_id = try_id.value,
-                                .deadline_ms = wire_deadline_ms(call.deadline - now)};
-  const BytesView demand = bucket.is_linearizable() ? BytesView() : demand_of(call, bucket.id);
-  if (call.removes_range()) {
-    return encode(call.request, bucket.id, envelope, {removal_window(call, source_.ring())},
-                  demand);
-  }
-  const auto* scan = std::get_if<ScanCall>(&call.request);
-  const bool is_plain = std::holds_alternative<FrameCall>(call.request) || call.is_query() ||
-                        (scan != nullptr && scan->range.partition_key.empty());
-  const auto window = [&] {
-    return open_window(call, source_.ring(), links_.latency(call.target));
-  };
-  if (is_plain || !bucket.is_linearizable()) {
-    return encode(call.request, bucket.id, envelope,
-                  {call.is_write() ? window() : 0, call.window.abandoned_ms(), call.is_in_doubt},
-                  demand);
-  }
-  const bool follows_silence = call.last_sent_error && call.last_sent_error->code == ErrorCode::io;
-  if (!call.is_write()) {
-    return encode_apply(call.request, bucket.id, {.id = {}, .follows_silence = follows_silence},
-                        envelope);
-  }
-  if (call.change == 0) {
-    call.change = changes_.begin();
-    call.first_sent = now;
-  }
-  if (!call.is_in_doubt) call.first_try = try_id;
-  const auto age = std::chrono::ceil<std::chrono::milliseconds>(now - call.first_sent).count();
-  return encode_apply(
-      call.request, bucket.id,
-      {.id = changes_.id(call.change),
-       .answered_through = changes_.answered_through(),
-       .age_ms = call.is_in_doubt ? static_cast<std::uint32_t>(std::max<std::int64_t>(age, 1)) : 0,
-       .follows_silence = follows_silence,
-       .not_after_ms = window()},
-      envelope);
-}
-
-/// Reports how long this call has waited without an answer, so that its link can lower the limit on
-/// requests in flight. Scans are ignored, because their latency depends on how much they read.
-void ClientCore::note_silence(const Call& call, Instant now) {
-  if (call.has_own_pace()) return;
-  links_.on_silence(call.target, call.is_write(), now - call.sent, now);
-}
-
-/// If the error may come from a timeout at the node, tells the link how long the reply took, so
-/// that it can lower its limit on requests in flight. A successful reply would have taken even
-/// longer. Other errors are ignored: a node sends them at once, so they say nothing about its
-/// latency.
-void ClientCore::note_late_error(const Call& call, ErrorCode code, Instant now) {
-  const bool is_late = code == ErrorCode::expired || code == ErrorCode::unavailable ||
-                       code == ErrorCode::unknown_outcome;
-  if (!is_late || call.has_own_pace()) return;
-  links_.on_late_error(call.target, call.is_write(), now - call.sent, now);
-}
-
-/// Returns true if an unsent call has used more than half of its timeout, and its answer would
-/// probably arrive after its deadline. Such a call is not sent, because it would only delay other
-/// calls.
-bool ClientCore::comes_too_late(const Call& call, Instant now) const {
-  const Duration left = call.deadline - now;
-  return call.asked.empty() && now - call.began > left && left < 2 * links_.latency(call.target);
 }
 
 void ClientCore::on_not_sent(CallId id, const Error& why) {
@@ -624,7 +487,7 @@ void ClientCore::on_reply(const Links::Sent& sent, const wire::FrameHeader& head
   }
   if (is_error) {
     if (const auto error = wire::decode<wire::ErrorReply>(body)) {
-      note_late_error(*call, error->code, now);
+      note_late_error(links_, *call, error->code, now);
       return on_failure(*call, wire::to_error(*error), true);
     }
   } else if (auto reply = read_reply(call->request, header.kind, body,
@@ -655,11 +518,7 @@ void ClientCore::on_failure(Call& call, Error error, bool was_sent) {
     links_.on_refusal(call.target, std::chrono::milliseconds(error.retry_after_ms));
   }
   const TryFailure failure{.code = error.code, .was_sent = was_sent};
-  NextTry next = next_try(call.is_bound(), call.is_in_doubt, failure);
-  // Do not repeat a write at a fallback. The fallback may forward it to an owner that does not know
-  // the request id, and that owner would store the write a second time.
-  if (next == NextTry::same_node && !is_owner(call)) next = NextTry::none;
-  if (error.code == ErrorCode::unauthenticated && call.tries >= log_in_tries) next = NextTry::none;
+  const NextTry next = next_try(call, failure, *source_.ring().epoch);
   if (call.is_write() && leaves_in_doubt(failure)) call.is_in_doubt = true;
   if (error.code == ErrorCode::not_owner || error.code == ErrorCode::stale_configuration ||
       error.code == ErrorCode::unknown_bucket) {
@@ -684,13 +543,6 @@ void ClientCore::wait_for_rate_limit(Call& call) {
   if (!pause || call.only_target()) return finish(call, last_error_of(call));
   ++counters_.retries;
   try_after(call, std::max<Duration>(*pause, 1ms));
-}
-
-bool ClientCore::is_owner(const Call& call) const {
-  const Epoch& epoch = *source_.ring().epoch;
-  const auto* bucket = epoch.bucket(bucket_of(call.request));
-  return bucket != nullptr &&
-         epoch.owns(call.target.node, partition_of(call.request, epoch, bucket->id));
 }
 
 void ClientCore::try_again(Call& call, NextTry where, bool was_sent) {
@@ -757,7 +609,7 @@ void ClientCore::on_silence(Call& call) {
     source_.refresh();  // The ring may say by now that the node is slow.
   }
   if (is_silent(call.target, now)) links_.on_overdue(call.target);
-  note_silence(call, now);
+  note_silence(links_, call, now);
   const auto pause = next_pause(call, true);
   if (!pause) {
     call.next_step = call.deadline;

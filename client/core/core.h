@@ -23,7 +23,6 @@
 #include "client/core/exchange.h"
 #include "client/core/goodbyes.h"
 #include "client/core/node_health.h"
-#include "client/core/retry_budget.h"
 #include "client/core/retry_rules.h"
 #include "client/core/target_choice.h"
 #include "client/core/write_attempts.h"
@@ -130,9 +129,6 @@ class ClientCore final : public TransportHandler, private LinkUser {
   [[nodiscard]] Callback<GetResult> resolving(const Key& key, const GetOptions& options,
                                               Callback<GetResult> done);
   [[nodiscard]] Result<void> accept(const Call::Request& request, std::chrono::milliseconds time);
-  void note_silence(const Call& call, Instant now);
-  void note_late_error(const Call& call, ErrorCode code, Instant now);
-  [[nodiscard]] bool comes_too_late(const Call& call, Instant now) const;
   void fail_all();
   void call_idle();
   void wake();
@@ -152,8 +148,6 @@ class ClientCore final : public TransportHandler, private LinkUser {
   // The following functions handle the individual attempts of a call.
   void route(Call& call);
   [[nodiscard]] TargetChoice choice();
-  [[nodiscard]] Bytes frame_of(Call& call, const Bucket& bucket, TryId try_id, Instant now);
-  [[nodiscard]] bool is_owner(const Call& call) const;
   void wait_for(Call& call, const Target& target);
   bool drop_late(CallId id) override;
   std::optional<Bytes> next_frame(CallId id, TryId try_id, RunId run,

@@ -1,130 +1,53 @@
 #include "client/core/exchange.h"
 
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <utility>
 
 #include "base/codec.h"
-#include "base/limits.h"
-#include "base/transaction_limits.h"
 #include "base/wire/feature_bits.h"
 #include "base/wire/key_order.h"
 #include "base/wire/merging.h"
-#include "client/core/find_request.h"
+#include "client/core/write_attempts.h"
 
 namespace coterie::client {
 namespace {
 
-constexpr std::uint8_t cursor_version = 1;
-constexpr std::uint8_t ordered_cursor_version = 2;
+/// The maximum safety margin that is subtracted from the deadline sent to a node. It leaves time
+/// for the answer to reach the client before the call times out.
+constexpr std::chrono::milliseconds answer_margin_most{100};
 
-template <class... F>
-struct Visitor : F... {
-  using F::operator()...;
+/// The fields of wire::Put that differ between its attempts.
+struct PutAttempt {
+  std::uint64_t not_after_ms = 0;
+  std::uint64_t repeats_after_ms = 0;
+  bool is_retry = false;  ///< true if an earlier attempt is in doubt
 };
-template <class... F>
-Visitor(F...) -> Visitor<F...>;
+
+/// Identifies a request to a linearizable bucket. If the client sends a change again, the nodes
+/// recognize it by its id and do not execute it twice.
+struct ChangeName {
+  RequestId id;  ///< the client's id and the change's sequence number; zero for a read
+  /// All of this client's changes up to and including this sequence number have finished. The
+  /// client will not retry them.
+  std::uint64_t answered_through = 0;
+  /// The time since the request's first attempt; 0 if no earlier attempt can have been executed.
+  std::uint32_t age_ms = 0;
+  /// True if the previous attempt went to a node that did not answer. The owner that receives this
+  /// retry must then coordinate the request itself, instead of forwarding it to the silent node.
+  bool follows_silence = false;
+  std::uint64_t not_after_ms = 0;  ///< as in wire::Apply
+};
+
+std::uint32_t wire_deadline_ms(Duration left) {
+  const auto left_ms = std::chrono::duration_cast<std::chrono::milliseconds>(left);
+  const auto margin = std::min(left_ms / 10, answer_margin_most);
+  return static_cast<std::uint32_t>(std::max<std::int64_t>(1, (left_ms - margin).count()));
+}
 
 wire::Key wire_key(const Key& key, BucketId bucket) {
   return {.bucket = bucket, .partition_key = key.partition_key, .sort_key = key.sort_key};
-}
-
-Result<void> validate(const Key& key) {
-  if (key.partition_key.empty()) return fail(ErrorCode::invalid_argument, "the key is empty");
-  const std::size_t size = key.partition_key.size() + key.sort_key.size();
-  if (size <= limits::key_bytes) return {};
-  return fail(ErrorCode::too_large, "the key has " + std::to_string(size) + " bytes; at most " +
-                                        std::to_string(limits::key_bytes) +
-                                        " are allowed, and in a linearizable bucket " +
-                                        std::to_string(limits::register_key_bytes) +
-                                        " for the partition key");
-}
-
-Result<void> validate(Quorum quorum) {
-  const std::uint8_t count = quorum.count;
-  if (count <= limits::copies_most || !quorum.is_number()) return {};
-  return fail(ErrorCode::invalid_argument,
-              "R and W must be 1 to " + std::to_string(limits::copies_most) +
-                  ", or Quorum::quorum, all, local or each, not " + std::to_string(count));
-}
-
-Result<void> validate(const GetCall& get) {
-  if (auto fine = validate(get.options.r); !fine) return fine;
-  if (get.options.at_least.version().size() > limits::context_bytes) {
-    return fail(ErrorCode::too_large, "`at_least` is too long; pass a context unchanged");
-  }
-  return validate(get.key);
-}
-
-Result<void> validate_change(const WriteCall& call) {
-  const auto change = merging::decode_change(call.write.value);
-  if (!change) return std::unexpected(change.error());
-  if (change->operations.empty()) {
-    return fail(ErrorCode::invalid_argument, "a change needs at least one operation");
-  }
-  if (call.options.replaces_in_doubt && !merging::is_repeatable(*change)) {
-    return fail(ErrorCode::invalid_argument,
-                "replaces_in_doubt does not work for a change that writes a counter, a member or a "
-                "field, or has a condition");
-  }
-  return {};
-}
-
-Result<void> validate(const WriteCall& call) {
-  if (auto fine = validate(call.options.w); !fine) return fine;
-  const Write& write = call.write;
-  if (write.value.size() > limits::value_bytes_most) {
-    return fail(ErrorCode::too_large, "the value has " + std::to_string(write.value.size()) +
-                                          " bytes; the usual limit is " +
-                                          std::to_string(limits::value_bytes_default) +
-                                          ", and no setting allows more than " +
-                                          std::to_string(limits::value_bytes_most));
-  }
-  if (write.context.bytes().size() > limits::context_bytes) {
-    return fail(ErrorCode::too_large,
-                "the context is too long; pass the context of a get unchanged");
-  }
-  if (write.is_delete && !write.value.empty()) {
-    return fail(ErrorCode::invalid_argument, "a delete must have no value");
-  }
-  if (auto fine = validate(call.options.r); !fine) return fine;
-  if (auto fine = validate(write.key); !fine || !write.is_change) return fine;
-  return validate_change(call);
-}
-
-Result<void> validate(const Range& range) {
-  for (const auto* sort_key : {&range.sort_key_from, &range.sort_key_to, &range.sort_key_prefix}) {
-    if (range.partition_key.empty() && !sort_key->empty()) {
-      return fail(ErrorCode::invalid_argument,
-                  "sort keys limit a scan only together with a partition key");
-    }
-    if (range.partition_key.size() + sort_key->size() > limits::key_bytes) {
-      return fail(ErrorCode::too_large, "the keys of the range are longer than a key may be");
-    }
-  }
-  return {};
-}
-
-Result<void> validate(const ScanCall& scan) {
-  if (auto fine = validate(scan.options.r); !fine) return fine;
-  if (scan.options.descending && scan.range.partition_key.empty()) {
-    return fail(ErrorCode::invalid_argument, "a descending scan needs a partition key");
-  }
-  return validate(scan.range);
-}
-
-Result<void> validate(const RemoveRangeCall& call) {
-  if (auto fine = validate(call.options.r); !fine) return fine;
-  if (auto fine = validate(call.options.w); !fine) return fine;
-  if (call.range.partition_key.empty()) {
-    return fail(ErrorCode::invalid_argument, "the key is empty; the delete of a range needs one");
-  }
-  return validate(call.range);
-}
-
-Result<void> validate(const FindCall& call) {
-  if (auto fine = validate(call.options.r); !fine) return fine;
-  return check_find(call);
 }
 
 wire::SortKeyRange bounds_of(const Range& range) {
@@ -215,31 +138,6 @@ Result<Reply> read_removal(const RemoveRangeCall& call, BytesView body, const Se
       .removed = reply->removed,
       .is_done = !reply->has_more,
       .next_sort_key = std::max(Bytes(reply->next_sort_key), call.range.sort_key_from)};
-}
-
-Result<void> validate(const ApplyCall& call) {
-  const Batch& batch = call.batch;
-  const bool is_spread = !call.partition_keys.empty();
-  const std::size_t most = is_spread ? limits::transaction_keys : limits::batch_steps;
-  if (batch.steps.empty() || batch.steps.size() > most) {
-    return fail(ErrorCode::invalid_argument,
-                (is_spread ? "a transaction has 1 to " : "a batch has 1 to ") +
-                    std::to_string(most) + " steps");
-  }
-  if (batch.after_revision && !only_reads(batch)) {
-    return fail(ErrorCode::invalid_argument, "only a batch that reads can wait for a revision");
-  }
-  for (std::size_t i = 0; i < batch.steps.size(); ++i) {
-    const Change& step = batch.steps[i];
-    if (step.time_to_live < std::chrono::milliseconds(0)) {
-      return fail(ErrorCode::invalid_argument, "a time to live cannot be negative");
-    }
-    const Key key{.bucket = {},
-                  .partition_key = is_spread ? call.partition_keys[i] : batch.partition_key,
-                  .sort_key = step.sort_key};
-    if (auto fine = validate(key); !fine) return fine;
-  }
-  return {};
 }
 
 wire::Step wire_step(const Change& step) {
@@ -448,212 +346,30 @@ Bytes in_envelope(Bytes frame, const wire::Envelope& envelope) {
   return frame;
 }
 
-Result<Reply> read_backup_page(BytesView body) {
-  const auto reply = wire::decode<wire::ScanReply>(body);
-  if (!reply) return std::unexpected(reply.error());
-  return Bytes(reply->backup);
+wire::QueryValue wire_query_value(const QueryValue& value) {
+  return {.type = value.type(), .text = value.text()};
 }
 
-}  // namespace
-
-bool is_goodbye(const Call::Request& request) {
-  const auto* apply = std::get_if<ApplyCall>(&request);
-  return apply != nullptr && apply->is_goodbye;
+Bytes encode_find(const FindCall& call, BucketId bucket, const wire::Envelope& envelope,
+                  BytesView demand) {
+  const Query& query = call.query;
+  wire::Find find{.bucket = bucket,
+                  .index = query.index,
+                  .partition_key = query.partition_key,
+                  .cursor = call.cursor.bytes,
+                  .limit_records = call.options.page_records,
+                  .r = call.options.r,
+                  .descends = query.descending,
+                  .shape = call.options.shape,
+                  .session = demand};
+  for (const QueryValue& value : query.equal) find.equal.push_back(wire_query_value(value));
+  if (query.from) find.from = wire_query_value(*query.from);
+  if (query.to) find.to = wire_query_value(*query.to);
+  if (query.prefix) find.prefix = wire_query_value(*query.prefix);
+  return wire::encode(find, envelope);
 }
 
-const std::string& bucket_of(const Call::Request& request) {
-  return std::visit(
-      Visitor{[](const GetCall& get) -> const std::string& { return get.key.bucket; },
-              [](const WriteCall& write) -> const std::string& { return write.write.key.bucket; },
-              [](const ScanCall& scan) -> const std::string& { return scan.range.bucket; },
-              [](const RemoveRangeCall& call) -> const std::string& { return call.range.bucket; },
-              [](const FindCall& call) -> const std::string& { return call.query.bucket; },
-              [](const BackupCall& call) -> const std::string& { return call.request.bucket; },
-              [](const FrameCall& call) -> const std::string& { return call.bucket; },
-              [](const ApplyCall& apply) -> const std::string& { return apply.batch.bucket; }},
-      request);
-}
-
-void note_ring(Call& call, const Epoch& epoch, BucketId bucket) {
-  call.epoch = epoch.number();
-  call.bucket_id = bucket;
-  if (!call.is_bound()) return;
-  call.configuration = epoch.configuration(partition_of(call.request, epoch, bucket));
-}
-
-bool keeps_coordinator(const Call& call, const Epoch& epoch) {
-  if (epoch.number() == call.epoch) return true;
-  const Bucket* bucket = epoch.bucket(bucket_of(call.request));
-  if (bucket == nullptr || bucket->id != call.bucket_id ||
-      epoch.number().lineage != call.epoch.lineage) {
-    return false;
-  }
-  const PartitionId partition = partition_of(call.request, epoch, bucket->id);
-  if (epoch.configuration(partition) == call.configuration) return true;
-  // The first writes of a change may fail, because the new owners are still starting.
-  return epoch.number().number == call.epoch.number + 1 && epoch.stage(partition) == Stage::open &&
-         epoch.owns(call.target.node, partition);
-}
-
-PartitionId partition_of(const Call::Request& request, const Epoch& epoch, BucketId bucket) {
-  const auto of = [&](const Bytes& partition_key) {
-    return epoch.partition(epoch.token(bucket, partition_key));
-  };
-  return std::visit(
-      Visitor{[&](const GetCall& get) { return of(get.key.partition_key); },
-              [&](const WriteCall& write) { return of(write.write.key.partition_key); },
-              [&](const ScanCall& scan) {
-                return scan.range.partition_key.empty() ? scan.partition
-                                                        : of(scan.range.partition_key);
-              },
-              [&](const BackupCall& call) {
-                const Bytes& key = call.request.partition_key;
-                return key.empty() ? call.request.partition : of(key);
-              },
-              [&](const RemoveRangeCall& call) { return of(call.range.partition_key); },
-              [&](const FindCall& call) {
-                const Bytes& key = call.query.partition_key;
-                const PartitionId any{static_cast<std::uint32_t>(call.spread % epoch.partitions())};
-                return key.empty() ? any : of(key);
-              },
-              [](const FrameCall& call) { return call.partition; },
-              [&](const ApplyCall& apply) { return of(apply.batch.partition_key); }},
-      request);
-}
-
-std::size_t bytes_of(const Call::Request& request) {
-  return std::visit(
-      Visitor{
-          [](const GetCall& get) { return get.key.partition_key.size() + get.key.sort_key.size(); },
-          [](const WriteCall& write) {
-            return write.write.key.partition_key.size() + write.write.key.sort_key.size() +
-                   write.write.value.size() + write.write.context.bytes().size();
-          },
-          [](const ScanCall& scan) { return scan.range.partition_key.size(); },
-          [](const RemoveRangeCall& call) { return call.range.partition_key.size(); },
-          [](const FindCall& call) { return bytes_of_find(call); },
-          [](const BackupCall& call) { return call.request.arguments.size(); },
-          [](const FrameCall& call) { return call.frame.size(); },
-          [](const ApplyCall& apply) {
-            std::size_t bytes = apply.batch.partition_key.size();
-            for (const Bytes& key : apply.partition_keys) bytes += key.size();
-            for (const Change& step : apply.batch.steps) {
-              bytes += step.sort_key.size() + step.value.size() + step.condition.expected.size();
-            }
-            return bytes;
-          }},
-      request);
-}
-
-Result<void> validate(const Call::Request& request) {
-  if (is_goodbye(request)) return {};
-  return std::visit(Visitor{[](const GetCall& get) { return validate(get); },
-                            [](const WriteCall& write) { return validate(write); },
-                            [](const ScanCall& scan) { return validate(scan); },
-                            [](const RemoveRangeCall& call) { return validate(call); },
-                            [](const FindCall& call) { return validate(call); },
-                            [](const BackupCall&) { return Result<void>(); },
-                            [](const FrameCall&) { return Result<void>(); },
-                            [](const ApplyCall& apply) { return validate(apply); }},
-                    request);
-}
-
-Result<void> check_bucket(const Call::Request& request, const Bucket& bucket) {
-  const auto* call = std::get_if<WriteCall>(&request);
-  if (call == nullptr || !call->write.is_change || bucket.is_merging()) return {};
-  return fail(ErrorCode::invalid_argument,
-              "the bucket \"" + bucket.name +
-                  "\" does not merge; counters, sets and maps need one "
-                  "from `cluster-admin bucket create NAME --resolver merge`");
-}
-
-Result<void> check_features(const Call& call, const Bucket& bucket, std::uint64_t features) {
-  const Call::Request& request = call.request;
-  if (std::holds_alternative<FindCall>(request) && (features & wire::indexes_feature) == 0) {
-    return needs_newer_nodes("answer queries");
-  }
-  if ((features & wire::sessions_feature) == 0 && has_floors(call) && !bucket.is_linearizable())
-    return lacks_sessions();
-  if ((features & wire::ranges_feature) != 0) return {};
-  if (std::holds_alternative<RemoveRangeCall>(request)) return needs_newer_nodes("delete a range");
-  const auto* scan = std::get_if<ScanCall>(&request);
-  if (scan != nullptr && is_shaped(scan->options)) return lacks_shaped_scans();
-  return {};
-}
-
-Result<void> bind_scan(Call::Request& request, const Epoch& epoch, const Bucket& bucket) {
-  auto* scan = std::get_if<ScanCall>(&request);
-  if (scan == nullptr || !scan->range.partition_key.empty()) return {};
-  scan->order = wire::key_order(epoch, bucket.id);
-  if (scan->cursor_order == 0 || scan->cursor_order == scan->order) return {};
-  return std::unexpected(wire::cursor_of_another_order());
-}
-
-Bytes encode(const Call::Request& request, BucketId bucket, const wire::Envelope& envelope,
-             const PutAttempt& attempt, BytesView demand) {
-  return std::visit(
-      Visitor{[&](const GetCall& get) {
-                return wire::encode(wire::Get{.key = wire_key(get.key, bucket),
-                                              .r = get.options.r,
-                                              .sloppy = get.options.sloppy,
-                                              .session = demand,
-                                              .at_least = get.options.at_least.version()},
-                                    envelope);
-              },
-              [&](const WriteCall& call) {
-                const auto time_to_live =
-                    std::max<std::int64_t>(call.options.time_to_live.count(), 0);
-                return wire::encode(
-                    wire::Put{.id = call.id,
-                              .key = wire_key(call.write.key, bucket),
-                              .context = call.write.context.bytes(),
-                              .value = call.write.value,
-                              .is_delete = call.write.is_delete,
-                              .w = call.options.w,
-                              .durability = call.options.durability,
-                              .time_to_live_ms = static_cast<std::uint64_t>(time_to_live),
-                              .sloppy = call.options.sloppy,
-                              .not_after_ms = attempt.not_after_ms,
-                              .repeats_after_ms = attempt.repeats_after_ms,
-                              .is_change = call.write.is_change,
-                              .is_retry = call.write.is_change && attempt.is_retry,
-                              .r = call.options.r,
-                              .expires_ms = call.write.expires_ms,
-                              .session = demand},
-                    envelope);
-              },
-              [&](const ScanCall& scan) { return encode_scan(scan, bucket, envelope, demand); },
-              [&](const RemoveRangeCall& call) {
-                return encode_removal(call, bucket, envelope, attempt.not_after_ms, demand);
-              },
-              [&](const FindCall& call) { return encode_find(call, bucket, envelope, demand); },
-              [&](const FrameCall& call) { return in_envelope(call.frame, envelope); },
-              [&](const auto&) { return encode_apply(request, bucket, {}, envelope); }},
-      request);
-}
-
-ApplyCall transaction_call(Transaction transaction, const ApplyOptions& options,
-                           Callback<Applied> done) {
-  ApplyCall call{.batch = {.bucket = std::move(transaction.bucket)},
-                 .options = options,
-                 .done = std::move(done)};
-  Bytes& home = call.batch.partition_key;
-  // The home remembers the answer, so the user must be allowed to write there.
-  bool writes_home = false;
-  for (auto& [key, change] : transaction.steps) {
-    const bool writes = change.action != wire::Action::read;
-    const bool is_better = writes == writes_home ? wire::is_better_home(key, home) : writes;
-    if (call.batch.steps.empty() || is_better) home = key;
-    writes_home = writes_home || writes;
-    call.partition_keys.push_back(std::move(key));
-    call.batch.steps.push_back(std::move(change));
-  }
-  const bool is_one_key =
-      std::ranges::count(call.partition_keys, home) == std::ssize(call.partition_keys);
-  if (is_one_key && call.batch.steps.size() <= limits::batch_steps) call.partition_keys.clear();
-  return call;
-}
-
+/// Encodes a request for a linearizable bucket. A scan must name a partition key.
 Bytes encode_apply(const Call::Request& request, BucketId bucket, const ChangeName& name,
                    const wire::Envelope& envelope) {
   wire::Batch batch;
@@ -697,6 +413,118 @@ Bytes encode_apply(const Call::Request& request, BucketId bucket, const ChangeNa
   const Bytes arguments = wire::encode(wire::Transact{std::move(keys), std::move(batch)});
   apply.arguments = arguments;
   return wire::encode(apply, envelope);
+}
+
+Bytes encode_request(const Call::Request& request, BucketId bucket, const wire::Envelope& envelope,
+                     const PutAttempt& attempt, BytesView demand) {
+  return std::visit(
+      Visitor{[&](const GetCall& get) {
+                return wire::encode(wire::Get{.key = wire_key(get.key, bucket),
+                                              .r = get.options.r,
+                                              .sloppy = get.options.sloppy,
+                                              .session = demand,
+                                              .at_least = get.options.at_least.version()},
+                                    envelope);
+              },
+              [&](const WriteCall& call) {
+                const auto time_to_live =
+                    std::max<std::int64_t>(call.options.time_to_live.count(), 0);
+                return wire::encode(
+                    wire::Put{.id = call.id,
+                              .key = wire_key(call.write.key, bucket),
+                              .context = call.write.context.bytes(),
+                              .value = call.write.value,
+                              .is_delete = call.write.is_delete,
+                              .w = call.options.w,
+                              .durability = call.options.durability,
+                              .time_to_live_ms = static_cast<std::uint64_t>(time_to_live),
+                              .sloppy = call.options.sloppy,
+                              .not_after_ms = attempt.not_after_ms,
+                              .repeats_after_ms = attempt.repeats_after_ms,
+                              .is_change = call.write.is_change,
+                              .is_retry = call.write.is_change && attempt.is_retry,
+                              .r = call.options.r,
+                              .expires_ms = call.write.expires_ms,
+                              .session = demand},
+                    envelope);
+              },
+              [&](const ScanCall& scan) { return encode_scan(scan, bucket, envelope, demand); },
+              [&](const RemoveRangeCall& call) {
+                return encode_removal(call, bucket, envelope, attempt.not_after_ms, demand);
+              },
+              [&](const FindCall& call) { return encode_find(call, bucket, envelope, demand); },
+              [&](const FrameCall& call) { return in_envelope(call.frame, envelope); },
+              [&](const auto&) { return encode_apply(request, bucket, {}, envelope); }},
+      request);
+}
+
+Result<Reply> read_backup_page(BytesView body) {
+  const auto reply = wire::decode<wire::ScanReply>(body);
+  if (!reply) return std::unexpected(reply.error());
+  return Bytes(reply->backup);
+}
+
+}  // namespace
+
+Result<void> check_features(const Call& call, const Bucket& bucket, std::uint64_t features) {
+  const Call::Request& request = call.request;
+  if (std::holds_alternative<FindCall>(request) && (features & wire::indexes_feature) == 0) {
+    return needs_newer_nodes("answer queries");
+  }
+  if ((features & wire::sessions_feature) == 0 && has_floors(call) && !bucket.is_linearizable())
+    return lacks_sessions();
+  if ((features & wire::ranges_feature) != 0) return {};
+  if (std::holds_alternative<RemoveRangeCall>(request)) return needs_newer_nodes("delete a range");
+  const auto* scan = std::get_if<ScanCall>(&request);
+  if (scan != nullptr && is_shaped(scan->options)) return lacks_shaped_scans();
+  return {};
+}
+
+Result<void> bind_scan(Call::Request& request, const Epoch& epoch, const Bucket& bucket) {
+  auto* scan = std::get_if<ScanCall>(&request);
+  if (scan == nullptr || !scan->range.partition_key.empty()) return {};
+  scan->order = wire::key_order(epoch, bucket.id);
+  if (scan->cursor_order == 0 || scan->cursor_order == scan->order) return {};
+  return std::unexpected(wire::cursor_of_another_order());
+}
+
+Bytes frame_of(Call& call, const Bucket& bucket, const Ring& ring, const Links& links,
+               ChangeNumbers& changes) {
+  const wire::Envelope envelope{.request_id = call.current.value,
+                                .deadline_ms = wire_deadline_ms(call.deadline - call.sent)};
+  const BytesView demand = bucket.is_linearizable() ? BytesView() : demand_of(call, bucket.id);
+  if (call.removes_range()) {
+    return encode_request(call.request, bucket.id, envelope, {removal_window(call, ring)}, demand);
+  }
+  const auto* scan = std::get_if<ScanCall>(&call.request);
+  const bool is_plain = std::holds_alternative<FrameCall>(call.request) || call.is_query() ||
+                        (scan != nullptr && scan->range.partition_key.empty());
+  const auto window = [&] { return open_window(call, ring, links.latency(call.target)); };
+  if (is_plain || !bucket.is_linearizable()) {
+    return encode_request(
+        call.request, bucket.id, envelope,
+        {call.is_write() ? window() : 0, call.window.abandoned_ms(), call.is_in_doubt}, demand);
+  }
+  const bool follows_silence = call.last_sent_error && call.last_sent_error->code == ErrorCode::io;
+  if (!call.is_write()) {
+    return encode_apply(call.request, bucket.id, {.id = {}, .follows_silence = follows_silence},
+                        envelope);
+  }
+  if (call.change == 0) {
+    call.change = changes.begin();
+    call.first_sent = call.sent;
+  }
+  if (!call.is_in_doubt) call.first_try = call.current;
+  const auto age =
+      std::chrono::ceil<std::chrono::milliseconds>(call.sent - call.first_sent).count();
+  return encode_apply(
+      call.request, bucket.id,
+      {.id = changes.id(call.change),
+       .answered_through = changes.answered_through(),
+       .age_ms = call.is_in_doubt ? static_cast<std::uint32_t>(std::max<std::int64_t>(age, 1)) : 0,
+       .follows_silence = follows_silence,
+       .not_after_ms = window()},
+      envelope);
 }
 
 Result<Reply> read_reply(const Call::Request& request, wire::Kind kind, BytesView body,
@@ -743,48 +571,6 @@ void succeed(Call::Request request, Reply reply) {
               [&](RemoveRangeCall& call) { call.done(std::get<RemovedRange>(std::move(reply))); },
               [&](auto& call) { call.done(std::get<Bytes>(std::move(reply))); }},
       request);
-}
-
-void fail_with(Call::Request request, Error error) {
-  std::visit([&](auto& call) { call.done(std::unexpected(std::move(error))); }, request);
-}
-
-Cursor encode_place(const ScanPlace& place) {
-  Cursor cursor;
-  ByteWriter out(cursor.bytes);
-  out.u8(place.order == 0 ? cursor_version : ordered_cursor_version);
-  out.u32(place.partition.value);
-  if (place.order != 0) out.u64(place.order);
-  out.raw(place.cursor);
-  return cursor;
-}
-
-Result<ScanPlace> decode_place(const Cursor& cursor) {
-  if (cursor.bytes.empty()) return ScanPlace{};
-  ByteReader in(cursor.bytes);
-  const std::uint8_t version = in.u8();
-  ScanPlace place{.partition = PartitionId{in.u32()}, .cursor = {}};
-  if (version == ordered_cursor_version) place.order = in.u64();
-  place.cursor = Bytes(in.raw(in.left()));
-  const bool is_good = in.ok() && (version == cursor_version || place.order != 0) &&
-                       place.cursor.size() <= limits::cursor_bytes &&
-                       place.partition.value < limits::partitions_most;
-  if (!is_good)
-    return fail(ErrorCode::invalid_argument,
-                "this is not the cursor of a scan; pass the cursor of a page unchanged");
-  return place;
-}
-
-Write resolve_siblings(Key key, GetResult& read, const Resolver& resolver) {
-  const auto [first, last] = std::ranges::minmax_element(read.siblings, {}, &Sibling::expires_ms);
-  const std::uint64_t expires_ms = first->expires_ms == 0 ? 0 : last->expires_ms;
-  auto merged = resolver(read.siblings);
-  read.siblings.clear();
-  if (!merged) return Write::remove(std::move(key), read.context);
-  read.siblings.push_back({.value = *merged, .expires_ms = expires_ms});
-  Write back = Write::put(std::move(key), std::move(*merged), read.context);
-  back.expires_ms = expires_ms;
-  return back;
 }
 
 }  // namespace coterie::client

@@ -6,8 +6,7 @@
 #include <vector>
 
 #include "base/wire/write_window.h"
-#include "client/core/exchange.h"
-#include "client/core/retry_budget.h"
+#include "client/core/causes.h"
 #include "client/core/retry_rules.h"
 #include "ring/transition/entries.h"
 #include "tests/unit/client/fake_cluster.h"
@@ -354,4 +353,50 @@ TEST_CASE("a write replaces one in doubt only if asked to, and after that one's 
     CHECK((sent[i].put().id.high == id.high) == (i == 3));
   }
   CHECK(sent[3].put().id.low > id.low);
+}
+
+TEST_CASE("a call ends with unknown_outcome exactly if it may have written") {
+  using enum ErrorCode;
+  struct Row {
+    bool is_in_doubt;
+    std::uint64_t change;
+    ErrorCode last;
+    ErrorCode told;
+  };
+  for (const Row& row : std::vector<Row>{
+           {false, 0, io, unavailable},
+           {false, 0, closed, unavailable},
+           {false, 0, unknown_outcome, unavailable},
+           {false, 0, expired, expired},
+           {true, 0, too_large, unknown_outcome},
+           // The owner of a register would have recognized an earlier attempt of a change.
+           {true, 1, too_large, too_large},
+           {true, 1, forbidden, unknown_outcome},
+           {true, 1, expired, unknown_outcome},
+           {true, 1, overloaded, unknown_outcome}}) {
+    CAPTURE(name(row.last));
+    client::Call call;
+    call.is_in_doubt = row.is_in_doubt;
+    call.change = row.change;
+    CHECK(client::with_outcome(call, {.code = row.last, .message = "why"}).code == row.told);
+  }
+}
+
+TEST_CASE("a write is repeated only at an owner, and a log-in only three times") {
+  Bench bench;
+  const Epoch& epoch = *bench.cluster.epoch;
+  const Bucket& bucket = epoch.buckets().front();
+  client::Call call;
+  client::Write& write = call.request.emplace<client::WriteCall>().write;
+  write.key = {.bucket = bucket.name, .partition_key = "k"};
+  const client::TryFailure lost{.code = ErrorCode::closed, .was_sent = true};
+  CHECK(client::next_try(call, lost, epoch) == NextTry::none);
+  call.target.node = epoch.owners(client::partition_of(call.request, epoch, bucket.id)).front();
+  CHECK(client::next_try(call, lost, epoch) == NextTry::same_node);
+
+  const client::TryFailure denied{.code = ErrorCode::unauthenticated, .was_sent = false};
+  call.tries = 2;
+  CHECK(client::next_try(call, denied, epoch) == NextTry::anywhere);
+  call.tries = 3;
+  CHECK(client::next_try(call, denied, epoch) == NextTry::none);
 }
