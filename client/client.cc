@@ -414,37 +414,21 @@ namespace {
 template <class T>
 using ManyResults = std::vector<Result<T>>;
 
-/// Reads many keys and passes all results to one callback, so that a blocking call can wait for
-/// them together.
-void get_batch(ClientCore& core, std::vector<Key> keys, const GetOptions& options,
-               Callback<ManyResults<GetResult>> done) {
-  using Run = ManyCalls<Key, GetResult>;
-  if (keys.empty()) {
-    core.when_ready([done = std::move(done)](auto) mutable { done(ManyResults<GetResult>()); });
+/// Starts `call` for each item, and passes all results to one callback, so that a blocking call can
+/// wait for them together.
+template <class Item, class CallOptions, class T>
+void call_many(ClientCore& core, void (ClientCore::*call)(Item, const CallOptions&, Callback<T>),
+               std::vector<Item> items, const CallOptions& options, Callback<ManyResults<T>> done) {
+  if (items.empty()) {
+    core.when_ready([done = std::move(done)](auto) mutable { done(ManyResults<T>()); });
     return;
   }
-  std::make_shared<Run>(
-      std::move(keys),
-      [&core, options](Key key, Callback<GetResult> then) {
-        core.get(std::move(key), options, std::move(then));
+  std::make_shared<ManyCalls<Item, T>>(
+      std::move(items),
+      [&core, call, options](Item item, Callback<T> then) {
+        (core.*call)(std::move(item), options, std::move(then));
       },
-      [done = std::move(done)](ManyResults<GetResult> all) mutable { done(std::move(all)); })
-      ->run();
-}
-
-void write_batch(ClientCore& core, std::vector<Write> writes, const PutOptions& options,
-                 Callback<ManyResults<PutResult>> done) {
-  using Run = ManyCalls<Write, PutResult>;
-  if (writes.empty()) {
-    core.when_ready([done = std::move(done)](auto) mutable { done(ManyResults<PutResult>()); });
-    return;
-  }
-  std::make_shared<Run>(
-      std::move(writes),
-      [&core, options](Write write, Callback<PutResult> then) {
-        core.write(std::move(write), options, std::move(then));
-      },
-      [done = std::move(done)](ManyResults<PutResult> all) mutable { done(std::move(all)); })
+      [done = std::move(done)](ManyResults<T> all) mutable { done(std::move(all)); })
       ->run();
 }
 
@@ -462,7 +446,8 @@ std::vector<Result<GetResult>> Client::get_many(std::span<const Key> keys,
                                                 const GetOptions& options) {
   using Many = ManyResults<GetResult>;
   return spread(impl_->wait<Many>([&](ClientCore& core, Callback<Many> done) {
-    get_batch(core, {keys.begin(), keys.end()}, options, std::move(done));
+    call_many(core, &ClientCore::get, std::vector<Key>(keys.begin(), keys.end()), options,
+              std::move(done));
   }),
                 keys.size());
 }
@@ -472,7 +457,7 @@ std::vector<Result<PutResult>> Client::write_many(std::vector<Write> writes,
   using Many = ManyResults<PutResult>;
   const std::size_t count = writes.size();
   return spread(impl_->wait<Many>([&](ClientCore& core, Callback<Many> done) {
-    write_batch(core, std::move(writes), options, std::move(done));
+    call_many(core, &ClientCore::write, std::move(writes), options, std::move(done));
   }),
                 count);
 }
@@ -484,7 +469,7 @@ void Client::get_many(std::vector<Key> keys, GetOptions options,
   impl_->submit<Many>(
       [keys = std::move(keys), options = std::move(options)](ClientCore& core,
                                                              Callback<Many> then) mutable {
-        get_batch(core, std::move(keys), options, std::move(then));
+        call_many(core, &ClientCore::get, std::move(keys), options, std::move(then));
       },
       [done = std::move(done), count](Result<Many> all) mutable {
         done(spread(std::move(all), count));
@@ -497,7 +482,7 @@ void Client::write_many(std::vector<Write> writes, PutOptions options,
   const std::size_t count = writes.size();
   impl_->submit<Many>(
       [writes = std::move(writes), options](ClientCore& core, Callback<Many> then) mutable {
-        write_batch(core, std::move(writes), options, std::move(then));
+        call_many(core, &ClientCore::write, std::move(writes), options, std::move(then));
       },
       [done = std::move(done), count](Result<Many> all) mutable {
         done(spread(std::move(all), count));

@@ -56,7 +56,7 @@ Result<std::optional<Leader>> Election::next_leader(Client& client, std::uint64_
         client.apply(reading(options_, revision),
                      {.deadline = std::chrono::ceil<std::chrono::milliseconds>(time)});
     if (!found) {
-      if (!may_pass(found.error()) || clock.now() - began >= at_most) {
+      if (!may_retry(found.error()) || clock.now() - began >= at_most) {
         return std::unexpected(found.error());
       }
       std::this_thread::sleep_for(100ms);

@@ -88,7 +88,7 @@ class Acquisition {
               : client_.apply(watching(options_, revision_), {.deadline = deadline_of_watch(now)});
       const Instant after = time_since_boot();
       if (!found) {
-        if (!may_pass(found.error()) || is_over(after)) return std::unexpected(found.error());
+        if (!may_retry(found.error()) || is_over(after)) return std::unexpected(found.error());
         std::this_thread::sleep_for(pause_after_error);
       } else if (takes && found->is_applied) {
         const Tenure tenure(options_.time_to_live, now);

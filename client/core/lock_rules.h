@@ -24,11 +24,6 @@ inline constexpr BytesView lease_sort_key = "lease";
 inline constexpr std::chrono::milliseconds lock_time_to_live_least = std::chrono::seconds(1);
 inline constexpr std::chrono::milliseconds lock_time_to_live_most = std::chrono::hours(24);
 
-/// Returns true if the cause of the error may go away by itself.
-[[nodiscard]] inline bool may_pass(const Error& error) {
-  return may_retry(error);
-}
-
 /// The value of the record that a lock's holder rewrites to show that it is alive. Its text is
 /// "TIME_TO_LIVE_MS ID".
 struct Lease {

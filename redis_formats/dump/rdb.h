@@ -51,7 +51,7 @@ class RdbReader {
   /// Returns nullopt at the end of the file. Only then has the checksum been compared. Errors:
   /// `invalid_argument`, and those of `read`. Do not call this again after the end or an error.
   [[nodiscard]] Result<std::optional<Saved>> next();
-  /// Counts the keys so far that were read without the metadata of their modules.
+  /// Returns how many keys so far had metadata of a Redis module. The reader skips such metadata.
   [[nodiscard]] std::uint64_t keys_with_metadata() const { return keys_with_metadata_; }
 
  private:

@@ -5,7 +5,7 @@
 #include <thread>
 
 #include "base/backup_limits.h"
-#include "client/core/lock_rules.h"
+#include "client/results.h"
 
 namespace coterie::backup {
 
@@ -37,7 +37,7 @@ template <class Attempt>
   const auto until = std::chrono::steady_clock::now() + limits::backup_patience;
   for (;; std::this_thread::sleep_for(std::chrono::milliseconds(200))) {
     auto result = attempt();
-    if (result || !client::may_pass(result.error()) || std::chrono::steady_clock::now() > until) {
+    if (result || !client::may_retry(result.error()) || std::chrono::steady_clock::now() > until) {
       return result;
     }
   }

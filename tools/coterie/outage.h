@@ -10,7 +10,7 @@
 
 #include "base/error.h"
 #include "base/instant.h"
-#include "client/core/lock_rules.h"
+#include "client/results.h"
 #include "tools/coterie/interruption.h"
 
 namespace coterie::tool {
@@ -66,7 +66,7 @@ class Outage {
   /// there is always a second attempt, however long the first one took. The wait for a rate limit
   /// does not count.
   [[nodiscard]] Result<void> insist(const std::function<Result<void>()>& attempt,
-                                    const IsPassing& is_passing = client::may_pass);
+                                    const IsPassing& is_passing = client::may_retry);
   /// Like insist(), for work whose second attempt usually finds another node. That attempt follows
   /// at once and without a message, and the first does not count for --retry-for.
   [[nodiscard]] Result<void> fail_over(const std::function<Result<void>()>& attempt,

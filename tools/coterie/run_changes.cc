@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "base/utf8.h"
-#include "client/core/lock_rules.h"
+#include "client/results.h"
 #include "tools/coterie/commands.h"
 #include "tools/coterie/files/json.h"
 #include "tools/coterie/output.h"
@@ -99,7 +99,7 @@ Exit run_watch(const Arguments& arguments, client::Client& client) {
   for (Outage outage("the cluster", {});;) {
     const auto read = client.apply(batch, {.deadline = longest_wait});
     if (!read) {
-      if (!client::may_pass(read.error())) return complain(arguments, read.error());
+      if (!client::may_retry(read.error())) return complain(arguments, read.error());
       (void)outage.failed(read.error().message);  // it never gives up
       batch.after_revision = {};
       std::this_thread::sleep_for(1s);

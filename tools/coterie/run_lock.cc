@@ -16,8 +16,8 @@
 
 #include "base/env/posix/file_descriptor.h"
 #include "base/env/posix/system.h"
-#include "client/core/lock_rules.h"
 #include "client/lock.h"
+#include "client/results.h"
 #include "tools/coterie/commands.h"
 #include "tools/coterie/guarded_program.h"
 #include "tools/coterie/process_tree.h"
@@ -155,7 +155,7 @@ Result<client::Lock> campaign_again(client::LockOptions options) {
   for (;;) {
     const Instant began = clock.now();
     auto lock = client::Lock::acquire(options);
-    if (lock || !client::may_pass(lock.error())) return lock;
+    if (lock || !client::may_retry(lock.error())) return lock;
     std::this_thread::sleep_for(std::chrono::milliseconds(200));
     if (!options.wait) continue;
     *options.wait -= std::chrono::ceil<std::chrono::milliseconds>(clock.now() - began);

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/backoff.h"
-#include "client/core/lock_rules.h"
+#include "client/results.h"
 
 namespace coterie::tool {
 namespace {
@@ -103,7 +103,7 @@ void RecordFlow::failed(Job& job, const Error& error) {
     stop();
     return give_up(job);
   }
-  const bool may_pass = client::may_pass(error);
+  const bool may_pass = client::may_retry(error);
   if (may_pass && !is_stopped_ &&
       (is_limited || options_.patience.lasts(now - job.first_failure))) {
     const Duration pause = std::max<Duration>(record_backoff.doubled(job.failures - 1),

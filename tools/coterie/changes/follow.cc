@@ -3,8 +3,8 @@
 #include <csignal>
 #include <cstdio>
 
-#include "client/core/lock_rules.h"
 #include "client/feed.h"
+#include "client/results.h"
 #include "tools/coterie/changes/limits.h"
 #include "tools/coterie/commands.h"
 #include "tools/coterie/files/system_calls.h"
@@ -88,7 +88,7 @@ class Follower {
     saved_at_ = SystemClock().now();
     if (published) {
       publishing_.end();
-    } else if (client::may_pass(published.error())) {
+    } else if (client::may_retry(published.error())) {
       (void)publishing_.failed(published.error().message);  // the reading goes on meanwhile
       return {};
     }

@@ -5,7 +5,7 @@
 #include <cstdlib>
 #include <limits>
 
-#include "client/core/lock_rules.h"
+#include "client/results.h"
 #include "tools/coterie/changes/limits.h"
 #include "tools/coterie/changes/wall_clock.h"
 #include "tools/coterie/files/excerpt.h"
@@ -148,7 +148,7 @@ Result<void> ResultWriter::store(const std::vector<Bytes>& sort_keys, const Entr
     error.message = "cannot write the row " + excerpt(sort_key) + " to the bucket " +
                     place_.bucket + ": " + error.message;
     // A linearizable bucket refuses a write if the record has changed since it was read.
-    if (error.code == ErrorCode::condition_failed || client::may_pass(error)) {
+    if (error.code == ErrorCode::condition_failed || client::may_retry(error)) {
       error.code = ErrorCode::unavailable;
     }
     if (outcome) outcome = std::unexpected(std::move(error));

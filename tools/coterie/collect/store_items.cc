@@ -6,7 +6,7 @@
 
 #include "base/env/posix/system.h"
 #include "base/limits.h"
-#include "client/core/lock_rules.h"
+#include "client/results.h"
 #include "tools/coterie/bulk/record_writer.h"
 #include "tools/coterie/changes/wall_clock.h"
 
@@ -16,7 +16,7 @@ namespace {
 /// Each round reads the record again, so it can also repeat a write that is in doubt or has lost a
 /// race. A node may not have heard of a new bucket yet.
 bool is_worth_another_round(const Error& error) {
-  return client::may_pass(error) || client::in_doubt(error) ||
+  return client::may_retry(error) || client::in_doubt(error) ||
          error.code == ErrorCode::condition_failed || error.code == ErrorCode::unknown_bucket;
 }
 

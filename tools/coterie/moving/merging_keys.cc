@@ -7,7 +7,7 @@
 #include "base/limits.h"
 #include "base/redis_limits.h"
 #include "base/wire/merging_limits.h"
-#include "client/core/lock_rules.h"
+#include "client/results.h"
 #include "tools/coterie/moving/limits.h"
 
 namespace coterie::tool {
@@ -112,7 +112,7 @@ Result<void> MergingWriter::settle_in_doubt() {
   while (!in_doubt_.empty()) {
     const redis::Saved& saved = in_doubt_.back().saved;
     const auto read = client_.get({options_.bucket, saved.key}, {.r = options_.w});
-    if (!read && client::may_pass(read.error())) return std::unexpected(read.error());
+    if (!read && client::may_retry(read.error())) return std::unexpected(read.error());
     const bool is_found = read && read->is_found();
     if (read && (read->context.is_empty() || read->context == in_doubt_.back().before)) {
       in_doubt_.back().is_repeated = true;
@@ -147,7 +147,7 @@ Result<void> MergingWriter::read_waiting() {
   }
   client_.run_until_idle();
   for (const auto& read : reads) {
-    if (!read && client::may_pass(read.error())) return std::unexpected(read.error());
+    if (!read && client::may_retry(read.error())) return std::unexpected(read.error());
   }
   std::vector<Pending> all = std::exchange(waiting_, {});
   for (std::size_t i = 0; i < all.size(); ++i) {
@@ -198,7 +198,7 @@ Result<void> MergingWriter::write(std::vector<Pending> keys, const client::PutOp
   for (std::size_t i = 0; i < keys.size(); ++i) {
     if (results[i]) {
       ++tally_.moved;
-    } else if (client::may_pass(results[i].error())) {
+    } else if (client::may_retry(results[i].error())) {
       outcome = std::unexpected(results[i].error());
       (client::in_doubt(results[i].error()) ? in_doubt_ : waiting_).push_back(std::move(keys[i]));
     } else {
