@@ -19,7 +19,8 @@ REST = (*NODE, "node/accounts", "node/config", "node/ports/http", "node/peers", 
         "node/service", "node/index")
 TRANSFER = (*SEAMS, "ring/*", *STORE, "node/replica", "node/transfer")
 SDK = (*MACHINE, "ring/*", "redis_formats/*", "client", "client/core/*")
-ADMIN_TOOL = (*SDK, "tools/cli", "tools/cluster_admin", "tools/cluster_admin/views")
+TOOL = (*SDK, "tools")
+ADMIN_TOOL = (*TOOL, "tools/cli", "tools/cluster_admin", "tools/cluster_admin/views")
 BENCH = (*SDK, "tools/cli", "bench")
 
 # Each folder, and the folders whose headers it may include besides its own.
@@ -175,19 +176,19 @@ ARROWS = {
     "client/core/connections": (*MACHINE, "ring/*", "client"),
     "client/examples": (),  # they include the installed headers, as users do
 
-    "tools": (),
-    "tools/backup": (*SDK, "base/packing", "node/ports/s3/index"),
+    "tools": MACHINE,
+    "tools/backup": (*TOOL, "base/packing", "node/ports/s3/index"),
     "tools/cli": SDK,
-    "tools/coterie": (*SDK, "tools/cli", "tools/coterie/files"),
-    "tools/coterie/bulk": (*SDK, "tools/coterie", "tools/coterie/files", "tools/coterie/moving"),
-    "tools/coterie/changes": (*SDK, "tools/cli", "tools/coterie", "tools/coterie/files",
+    "tools/coterie": (*TOOL, "tools/cli", "tools/coterie/files"),
+    "tools/coterie/bulk": (*TOOL, "tools/coterie", "tools/coterie/files", "tools/coterie/moving"),
+    "tools/coterie/changes": (*TOOL, "tools/cli", "tools/coterie", "tools/coterie/files",
                               "tools/coterie/kafka"),
-    "tools/coterie/collect": (*SDK, "tools/coterie", "tools/coterie/bulk", "tools/coterie/changes",
+    "tools/coterie/collect": (*TOOL, "tools/coterie", "tools/coterie/bulk", "tools/coterie/changes",
                               "tools/coterie/files", "tools/coterie/kafka"),
-    "tools/coterie/kafka": (*SDK, "tools/coterie", "tools/coterie/changes", "tools/coterie/files"),
-    "tools/coterie/moving": (*SDK, "tools/backup", "tools/coterie", "tools/coterie/changes",
+    "tools/coterie/kafka": (*TOOL, "tools/coterie", "tools/coterie/changes", "tools/coterie/files"),
+    "tools/coterie/moving": (*TOOL, "tools/backup", "tools/coterie", "tools/coterie/changes",
                              "tools/coterie/files"),
-    "tools/coterie/files": (*SDK, "tools/cli"),
+    "tools/coterie/files": (*TOOL, "tools/cli"),
     "tools/cluster_admin": ADMIN_TOOL,
     "tools/cluster_admin/certificates": MACHINE,
     "tools/cluster_admin/commands": (*ADMIN_TOOL, "tools/cluster_admin/certificates",

@@ -6,6 +6,7 @@
 
 #include "base/backup_limits.h"
 #include "client/results.h"
+#include "tools/repeat.h"
 
 namespace coterie::backup {
 
@@ -34,13 +35,12 @@ class Pace {
 /// Retries `attempt` until it succeeds or fails permanently, for at most limits::backup_patience.
 template <class Attempt>
 [[nodiscard]] auto patiently(const Attempt& attempt) {
-  const auto until = std::chrono::steady_clock::now() + limits::backup_patience;
-  for (;; std::this_thread::sleep_for(std::chrono::milliseconds(200))) {
-    auto result = attempt();
-    if (result || !client::may_retry(result.error()) || std::chrono::steady_clock::now() > until) {
-      return result;
-    }
-  }
+  decltype(attempt()) result;
+  tool::repeat_until({limits::backup_patience, std::chrono::milliseconds(200)}, [&] {
+    result = attempt();
+    return result || !client::may_retry(result.error());
+  });
+  return result;
 }
 
 }  // namespace coterie::backup

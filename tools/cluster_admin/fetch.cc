@@ -13,6 +13,7 @@
 #include <httplib.h>
 #include <nlohmann/json.hpp>
 
+#include "base/env/posix/system.h"
 #include "base/env/tls/blocking_socket.h"
 #include "base/env/tls/tls.h"
 
@@ -27,10 +28,6 @@ constexpr auto answer_patience = std::chrono::seconds(5);
 // which is shorter.
 constexpr auto decision_patience = std::chrono::seconds(20);
 constexpr std::size_t doors_at_a_time = 16;
-
-WallTime wall_now() {
-  return std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now());
-}
 
 /// Converts an httplib error into an Error that explains why no answer came. If the connection was
 /// never established, the Error also says that the request was not executed.
@@ -106,7 +103,7 @@ Result<Fetched> send_request(const tool::Access& access, Duration patience, cons
       return document == nullptr ? http.Get(path, headers)
                                  : http.Post(path, headers, *document, "application/json");
     };
-    const WallTime before = wall_now();
+    const WallTime before = SystemClock().wall_now();
     auto answer = send({});
     // An admin door refuses requests with an unknown Host header, so that malicious web pages
     // cannot reach it through a browser (DNS rebinding). Here the user supplied the host name, so
@@ -114,7 +111,7 @@ Result<Fetched> send_request(const tool::Access& access, Duration patience, cons
     if (answer && answer->status == 403 && !answer->body.contains("\"forbidden\"")) {
       answer = send({{"Host", "localhost"}});
     }
-    const auto taken = wall_now() - before;
+    const auto taken = SystemClock().wall_now() - before;
     if (!answer) {
       return std::unexpected(
           http.tls_error().value_or(failure_of(answer.error(), taken < patience)));

@@ -21,6 +21,7 @@
 #include "tools/coterie/commands.h"
 #include "tools/coterie/guarded_program.h"
 #include "tools/coterie/process_tree.h"
+#include "tools/repeat.h"
 
 namespace coterie::tool {
 namespace {
@@ -142,9 +143,8 @@ client::LockOptions lock_options(const Arguments& arguments, const GuardedProgra
 /// The guard can end the program before the lock's thread has given up. That thread knows the
 /// cause, so this function gives it a moment to tell it.
 void explain_loss(std::atomic<bool>& is_explained) {
-  for (int i = 0; i < 100 && !is_explained; ++i) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(10));
-  }
+  repeat_until({std::chrono::seconds(1), std::chrono::milliseconds(10)},
+               [&] { return is_explained.load(); });
   if (!is_explained.exchange(true)) say_why_ended("the lock was not renewed in time");
 }
 

@@ -5,7 +5,6 @@
 #include <csignal>
 #include <cstdio>
 #include <map>
-#include <thread>
 #include <utility>
 
 #include <nlohmann/json.hpp>
@@ -18,6 +17,8 @@
 #include "tools/cluster_admin/commands.h"
 #include "tools/cluster_admin/commands/backup_parts.h"
 #include "tools/cluster_admin/views/table.h"
+#include "tools/repeat.h"
+#include "tools/wall_clock.h"
 
 namespace coterie::admin_tool {
 namespace {
@@ -52,7 +53,7 @@ std::string held_writes(const Json& handoff, std::int64_t age_s) {
 /// Lists the members that may still hold an undelivered write which they accepted as a fallback
 /// before `began_ms`. Returns an empty string if there are none.
 std::string undelivered_writes(const Members& members, std::int64_t began_ms) {
-  const std::int64_t age_s = (wall_clock_ms() - began_ms) / 1000;
+  const std::int64_t age_s = (tool::wall_clock_ms() - began_ms) / 1000;
   // The result of held_writes() for each node id. Use the id in the answer, not the id of the
   // member that was asked. If that member advertises a loopback address, another node may have
   // answered.
@@ -94,16 +95,17 @@ std::expected<std::string, int> wait_for_fallbacks(const Options& options,
     if (bucket.at("sloppy") == true) sloppy += " " + bucket.at("name").get<std::string>();
   }
   if (sloppy.empty()) return {};
-  const auto until = std::chrono::steady_clock::now() + limits::backup_hint_patience;
-  for (;; std::this_thread::sleep_for(std::chrono::milliseconds(200))) {
+  std::expected<std::string, int> reasons;
+  const auto is_settled = [&] {
     const auto members = members_of(options);
-    if (!members) return std::unexpected(members.error());
-    const std::string reasons = undelivered_writes(*members, description.at("began_ms"));
-    if (reasons.empty()) return {};
-    if (std::chrono::steady_clock::now() > until) {
-      return "the backup may lack writes to sloppy buckets:" + sloppy.append(reasons);
-    }
-  }
+    if (members) reasons = undelivered_writes(*members, description.at("began_ms"));
+    if (!members) reasons = std::unexpected(members.error());
+    return !reasons || reasons->empty();
+  };
+  if (tool::repeat_until({limits::backup_hint_patience, std::chrono::milliseconds(200)},
+                         is_settled))
+    return reasons;
+  return "the backup may lack writes to sloppy buckets:" + sloppy + *reasons;
 }
 
 /// Returns a JSON array with one encoded string for each account. Returns JSON null if the user may
@@ -121,7 +123,7 @@ Result<Json> export_accounts(const Members& members) {
 /// Returns everything that a backup stores besides the records, such as the start time, the bucket
 /// settings and the accounts.
 std::expected<Json, int> describe_cluster(const Options& options) {
-  Json out = {{"began_ms", wall_clock_ms()}, {"buckets", Json::array()}};
+  Json out = {{"began_ms", tool::wall_clock_ms()}, {"buckets", Json::array()}};
   const auto asked = ask(options, buckets_path);
   if (!asked) return std::unexpected(asked.error());
   const Json ring = Json::parse(asked->body);

@@ -54,7 +54,6 @@ struct Backups {
 /// Verifies the checksums in all files that the backup needs.
 [[nodiscard]] Result<void> verify_files(const backup::Chain& chain);
 
-[[nodiscard]] std::int64_t wall_clock_ms();
 /// Formats a wall-clock time, for example as "2026-03-01 14:30:00 UTC".
 [[nodiscard]] std::string utc_text(std::int64_t wall_ms);
 

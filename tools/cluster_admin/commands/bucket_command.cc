@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <cstdio>
 #include <iostream>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -20,14 +19,14 @@
 #include "tools/cluster_admin/views/fields.h"
 #include "tools/cluster_admin/views/rate_views.h"
 #include "tools/cluster_admin/views/table.h"
+#include "tools/repeat.h"
 
 namespace coterie::admin_tool {
 namespace {
 
 using Json = nlohmann::ordered_json;
 
-constexpr auto others_patience = std::chrono::seconds(5);
-constexpr auto others_look_again = std::chrono::milliseconds(50);
+constexpr tool::Repetition others_polls{std::chrono::seconds(5), std::chrono::milliseconds(50)};
 /// This is short, because a firewall may hide the other admin ports. Gossip then ends the wait.
 constexpr auto others_timeout = std::chrono::milliseconds(500);
 
@@ -102,23 +101,19 @@ int confirm_by_name(const Options& options, const Confirmation& asked) {
 }
 
 void wait_for_others(const Options& options) {
-  const auto until = std::chrono::steady_clock::now() + others_patience;
-  while (true) {
+  std::string behind;
+  const auto is_known_to_all = [&] {
     const auto asked = ask_quietly(options, "/v1/members");
     const auto ask_nodes = [&](const std::vector<Address>& addresses) {
       return fetch_all(with_advertised_nodes(options.access, options.node, asked->body), addresses,
                        "/v1/members", others_timeout);
     };
-    const auto behind = asked ? nodes_behind(asked->body, ask_nodes) : Result<std::string>();
-    if (!behind || behind->empty()) return;
-    if (std::chrono::steady_clock::now() >= until) {
-      complain(
-          options, exit_well,
-          "these nodes may not know the change yet; they will fetch it by themselves: " + *behind);
-      return;
-    }
-    std::this_thread::sleep_for(others_look_again);
-  }
+    behind = asked ? nodes_behind(asked->body, ask_nodes).value_or("") : "";
+    return behind.empty();
+  };
+  if (tool::repeat_until(others_polls, is_known_to_all)) return;
+  complain(options, exit_well,
+           "these nodes may not know the change yet; they will fetch it by themselves: " + behind);
 }
 
 Result<std::string> nodes_behind(const std::string& document, const AskNodes& ask_nodes) {

@@ -10,6 +10,7 @@
 #include "tools/cluster_admin/commands.h"
 #include "tools/cluster_admin/commands/removal.h"
 #include "tools/cluster_admin/views/name_views.h"
+#include "tools/repeat.h"
 
 namespace coterie::admin_tool {
 namespace {
@@ -22,14 +23,11 @@ constexpr auto patience = std::chrono::minutes(2);
 /// Waits until the node's admin door no longer answers, and returns true. Returns false if the door
 /// still answers after `patience`.
 bool has_stopped(const Options& options, const Address& door) {
-  const auto until = std::chrono::steady_clock::now() + patience;
   const bool is_terminal = isatty(STDERR_FILENO) == 1;
   if (is_terminal) std::fprintf(stderr, "waiting until the node has stopped...");
-  bool is_gone = false;
-  while (!is_gone && std::chrono::steady_clock::now() < until) {
-    std::this_thread::sleep_for(drain_look_again);
-    is_gone = !fetch(options.access, door, "/healthz").has_value();
-  }
+  std::this_thread::sleep_for(drain_look_again);
+  const bool is_gone = tool::repeat_until({patience - drain_look_again, drain_look_again},
+                                          [&] { return !fetch(options.access, door, "/healthz"); });
   if (is_terminal) std::fprintf(stderr, "\r\033[K");
   return is_gone;
 }

@@ -10,6 +10,7 @@
 #include "base/wire/upgrade_hold.h"
 #include "tools/cluster_admin/commands/backup_parts.h"
 #include "tools/cluster_admin/commands/changes.h"
+#include "tools/wall_clock.h"
 
 namespace coterie::admin_tool {
 namespace {
@@ -44,7 +45,7 @@ int delete_staging(const Options& options, const std::string& name) {
 /// Returns the earlier of the times of this machine and the asked node. So one clock that is ahead
 /// ends no retention.
 std::uint64_t cautious_time_ms(const Json& status) {
-  auto time_ms = static_cast<std::uint64_t>(wall_clock_ms());
+  auto time_ms = static_cast<std::uint64_t>(tool::wall_clock_ms());
   for (const auto& node : status.at("nodes")) {
     if (node.at("self") != true) continue;
     time_ms = std::min(time_ms, node.at("report").at("wall_ms").get<std::uint64_t>());

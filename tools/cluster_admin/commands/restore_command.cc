@@ -22,6 +22,7 @@
 #include "tools/cluster_admin/commands/restore_indexes.h"
 #include "tools/cluster_admin/views/rate_views.h"
 #include "tools/cluster_admin/views/table.h"
+#include "tools/wall_clock.h"
 
 namespace coterie::admin_tool {
 namespace {
@@ -48,7 +49,8 @@ struct RestoreOptions {
 /// may have kept running after the backup, and each purge there makes revisions jump. To be safe,
 /// this assumes one purge per second, from the start of the backup until an hour from now.
 std::uint64_t revisions_used(const Json& description) {
-  const std::int64_t age_ms = wall_clock_ms() - description.at("began_ms").get<std::int64_t>();
+  const std::int64_t age_ms =
+      tool::wall_clock_ms() - description.at("began_ms").get<std::int64_t>();
   const auto since = static_cast<std::uint64_t>(std::max<std::int64_t>(age_ms, 0) / 1000 + 3600);
   std::uint64_t base = 0;
   for (const auto& bucket : description.at("buckets")) {

@@ -5,16 +5,15 @@
 #include <cmath>
 #include <cstring>
 #include <optional>
-#include <thread>
 
 #include <sqlite3.h>
 
-#include "base/env/posix/system.h"
 #include "base/utf8.h"
 #include "tools/coterie/changes/limits.h"
 #include "tools/coterie/files/excerpt.h"
 #include "tools/coterie/files/system_calls.h"
 #include "tools/coterie/outage.h"
+#include "tools/repeat.h"
 
 namespace coterie::tool {
 namespace {
@@ -127,13 +126,12 @@ Result<Database> Database::open(const std::string& path, std::chrono::seconds pa
 
 Result<void> Database::use_write_ahead_log() {
   // This statement does not wait for a lock by itself. Readers of parts may start at one moment.
-  for (const auto until = SystemClock().now() + patience_;;) {
-    auto done = run_script("PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL");
-    if (sqlite3_errcode(connection_.get()) != SQLITE_BUSY || SystemClock().now() >= until) {
-      return done;
-    }
-    std::this_thread::sleep_for(outage_retry_pause);
-  }
+  Result<void> done;
+  repeat_until({.timeout = patience_, .pause = outage_retry_pause}, [&] {
+    done = run_script("PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL");
+    return sqlite3_errcode(connection_.get()) != SQLITE_BUSY;
+  });
+  return done;
 }
 
 std::unexpected<Error> Database::last_error() const {

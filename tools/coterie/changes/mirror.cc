@@ -9,8 +9,8 @@
 #include "tools/coterie/changes/durable_files.h"
 #include "tools/coterie/changes/event_text.h"
 #include "tools/coterie/changes/limits.h"
-#include "tools/coterie/changes/wall_clock.h"
 #include "tools/coterie/files/json.h"
+#include "tools/wall_clock.h"
 
 namespace coterie::tool {
 namespace {

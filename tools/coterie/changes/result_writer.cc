@@ -7,8 +7,8 @@
 
 #include "client/results.h"
 #include "tools/coterie/changes/limits.h"
-#include "tools/coterie/changes/wall_clock.h"
 #include "tools/coterie/files/excerpt.h"
+#include "tools/wall_clock.h"
 
 namespace coterie::tool {
 namespace {

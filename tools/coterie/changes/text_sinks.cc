@@ -13,9 +13,9 @@
 #include "tools/coterie/changes/durable_files.h"
 #include "tools/coterie/changes/event_text.h"
 #include "tools/coterie/changes/limits.h"
-#include "tools/coterie/changes/wall_clock.h"
 #include "tools/coterie/files/system_calls.h"
 #include "tools/coterie/output.h"
+#include "tools/wall_clock.h"
 
 namespace coterie::tool {
 namespace {

@@ -8,7 +8,7 @@
 #include "base/limits.h"
 #include "client/results.h"
 #include "tools/coterie/bulk/record_writer.h"
-#include "tools/coterie/changes/wall_clock.h"
+#include "tools/wall_clock.h"
 
 namespace coterie::tool {
 namespace {

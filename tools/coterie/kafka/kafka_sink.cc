@@ -4,10 +4,10 @@
 #include <cstdio>
 
 #include "tools/coterie/changes/event_text.h"
-#include "tools/coterie/changes/wall_clock.h"
 #include "tools/coterie/kafka/topic_index.h"
 #include "tools/coterie/kafka/topic_reader.h"
 #include "tools/coterie/kafka/topic_writer.h"
+#include "tools/wall_clock.h"
 
 namespace coterie::tool {
 namespace {

@@ -9,7 +9,6 @@
 #include <chrono>
 #include <cstdio>
 #include <optional>
-#include <thread>
 #include <utility>
 
 #include "base/env/posix/system.h"
@@ -19,6 +18,7 @@
 #include "base/redis_limits.h"
 #include "redis_formats/error_words.h"
 #include "tools/coterie/files/excerpt.h"
+#include "tools/repeat.h"
 
 namespace coterie::tool {
 namespace {
@@ -264,8 +264,7 @@ Result<void> Server::exchange(std::span<const Words> commands, std::span<Answer>
 void Server::wait_out_doubt(const Error& cause) const {
   std::fprintf(stderr, "coterie: waiting %d s, until the last commands can no longer run: %s\n",
                static_cast<int>(command_in_doubt_time.count()), cause.message.c_str());
-  const Instant end = SystemClock().now() + command_in_doubt_time;
-  while (SystemClock().now() < end && !is_stopped()) std::this_thread::sleep_for(100ms);
+  repeat_until({.timeout = command_in_doubt_time, .pause = 100ms}, [this] { return is_stopped(); });
 }
 
 Result<std::vector<Answer>> Server::ask_once(std::span<const Words> commands) {
