@@ -302,8 +302,11 @@ LINE_COLUMNS = 100
 FILE_BYTES = 1 << 20
 
 # Parsing these costs seconds: they stay out of headers.
-HEAVY_HEADERS = ("CLI/", "nlohmann/", "toml++/", "spdlog/", "httplib.h", "flatbuffers/")
+HEAVY_HEADERS = ("CLI/", "nlohmann/", "toml++/", "spdlog/", "httplib.h", "flatbuffers/",
+                 "tools/cluster_admin/views/json.h")
 # Header -> why it has to include a heavy one.
 HEAVY_EXCEPTIONS = {
     "node/ports/admin/api/json.h": "only .cc files that print JSON include it",
+    "tools/cluster_admin/views/json.h": "it counts as heavy itself, so no header includes it",
+    "tools/cluster_admin/views/views.h": "json_fwd.hpp has only forward declarations",
 }

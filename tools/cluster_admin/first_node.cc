@@ -2,9 +2,8 @@
 
 #include <optional>
 
-#include <nlohmann/json.hpp>
-
 #include "tools/cli/profile.h"
+#include "tools/cluster_admin/views/json.h"
 
 namespace coterie::admin_tool {
 namespace {
@@ -28,7 +27,7 @@ std::string first_that_serves(const tool::AddressTexts& addresses, const tool::A
 std::string id_answering_at(const Options& options) {
   const auto members = ask_quietly(options, "/v1/members");
   if (!members || members->status != 200) return "";
-  const auto document = nlohmann::ordered_json::parse(members->body);
+  const auto document = Json::parse(members->body);
   for (const auto& node : document.at("nodes")) {
     if (node.at("self") == true) return node.at("id").get<std::string>();
   }
@@ -44,7 +43,7 @@ int turn_to_named(Options& options, const std::string& text) {
   }
   const auto id = node_named(members->body, text);
   if (!id) return usage_error(options, "--node: " + id.error() + "\nAn address is HOST:PORT");
-  const auto document = nlohmann::ordered_json::parse(members->body);
+  const auto document = Json::parse(members->body);
   for (const auto& node : document.at("nodes")) {
     const auto& address = node.at("addresses").at("admin");
     if (node.at("id") != *id || address.is_null()) continue;

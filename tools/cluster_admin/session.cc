@@ -9,9 +9,8 @@
 #include <optional>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "tools/cli/error_json.h"
+#include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/name_views.h"
 #include "tools/cluster_admin/views/plan_views.h"
 #include "tools/cluster_admin/views/status_merge.h"
@@ -19,8 +18,6 @@
 
 namespace coterie::admin_tool {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 int unreachable(const Options& options, const std::string& why) {
   return complain(

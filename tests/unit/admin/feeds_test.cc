@@ -7,7 +7,7 @@
 #include "node/ports/admin/api/documents.h"
 #include "node/ports/admin/api/reading_limits.h"
 #include "tests/unit/admin/samples.h"
-#include "tools/cluster_admin/views/feed_views.h"
+#include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/status_merge.h"
 
 namespace coterie::feeds_test {
@@ -83,7 +83,7 @@ admin_tool::Fetched status_with_reader(std::uint64_t self, const Unread& unread)
 std::string lines_of_two_nodes(const Unread& first, const Unread& second) {
   const auto merged = admin_tool::merge_status(
       status_with_reader(1, first), {{to_hex(node_id(2)), status_with_reader(2, second)}});
-  return admin_tool::feed_lines(merged.value(), false);
+  return admin_tool::feed_lines(admin_tool::Json::parse(merged.value()), false);
 }
 
 }  // namespace

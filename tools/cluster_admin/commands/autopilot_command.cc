@@ -6,8 +6,6 @@
 #include <string_view>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "base/text/text.h"
 #include "base/wire/feature_bits.h"
 #include "tools/cli/time_text.h"
@@ -15,11 +13,10 @@
 #include "tools/cluster_admin/commands/changes.h"
 #include "tools/cluster_admin/commands/notes.h"
 #include "tools/cluster_admin/views/autopilot_views.h"
+#include "tools/cluster_admin/views/json.h"
 
 namespace coterie::admin_tool {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 constexpr const char* autopilot_path = "/v1/autopilot";
 

@@ -7,8 +7,6 @@
 #include <map>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "base/env/posix/paths.h"
 #include "base/env/posix/posix_file.h"
 #include "base/wire/snapshot_limits.h"
@@ -16,14 +14,13 @@
 #include "tools/backup/snapshot_copy.h"
 #include "tools/cluster_admin/commands.h"
 #include "tools/cluster_admin/commands/backup_parts.h"
+#include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/table.h"
 #include "tools/repeat.h"
 #include "tools/wall_clock.h"
 
 namespace coterie::admin_tool {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 constexpr const char* no_backup = "No backup was made. Earlier ones are unchanged.";
 

@@ -7,11 +7,10 @@
 #include <filesystem>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "base/env/posix/paths.h"
 #include "base/env/posix/posix_file.h"
 #include "base/env/posix/secret_file.h"
+#include "tools/cluster_admin/views/json.h"
 
 namespace coterie::admin_tool {
 
@@ -73,7 +72,7 @@ std::expected<client::Client, int> connect_client(const Options& options) {
                          .tls = options.access.tls,
                          .account = options.access.account,
                          .keeps_password_local = options.access.lacks_client_tls()};
-  const auto members = nlohmann::ordered_json::parse(asked->body);
+  const auto members = Json::parse(asked->body);
   for (const auto& node : members.at("nodes")) {
     wanted.seed_ids.push_back(node.at("id").get<std::string>());
     if (node.at("member") != true || node.at("state") != "alive") continue;

@@ -9,22 +9,17 @@
 #include <utility>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "base/text/byte_sizes.h"
 #include "tools/cli/command_line.h"
 #include "tools/cluster_admin/commands.h"
 #include "tools/cluster_admin/commands/changes.h"
 #include "tools/cluster_admin/commands/notes.h"
-#include "tools/cluster_admin/views/fields.h"
-#include "tools/cluster_admin/views/rate_views.h"
+#include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/table.h"
 #include "tools/repeat.h"
 
 namespace coterie::admin_tool {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 constexpr tool::Repetition others_polls{std::chrono::seconds(5), std::chrono::milliseconds(50)};
 /// This is short, because a firewall may hide the other admin ports. Gossip then ends the wait.
@@ -70,7 +65,7 @@ std::string with_sizes(const Options& options, const std::string& document) {
     }
     return ring.dump(2) + "\n";
   };
-  return read_document<Json>(asked->body, join).value_or(document);
+  return read_document(asked->body, join).value_or(document);
 }
 
 /// Returns the id of the node that has sent this /v1/members document, if that node has `epoch` or
@@ -82,7 +77,7 @@ std::string id_if_current(const std::string& document, EpochNumbers epoch) {
     }
     return std::string();
   };
-  return read_document<Json>(document, read).value_or("");
+  return read_document(document, read).value_or("");
 }
 
 }  // namespace
@@ -117,7 +112,7 @@ void wait_for_others(const Options& options) {
 }
 
 Result<std::string> nodes_behind(const std::string& document, const AskNodes& ask_nodes) {
-  return read_document<Json>(document, [&](const Json& members) {
+  return read_document(document, [&](const Json& members) {
     const auto ours = epoch_of(members.at("cluster"));
     std::vector<Json> behind;
     std::vector<Address> addresses;
@@ -140,7 +135,7 @@ Result<std::string> nodes_behind(const std::string& document, const AskNodes& as
 }
 
 Result<Rendered> buckets_view(const std::string& document, bool use_color) {
-  return read_document<Json>(document, [&](const Json& ring) {
+  return read_document(document, [&](const Json& ring) {
     Table table({{"bucket"},
                  {"r", true},
                  {"w", true},
@@ -237,7 +232,7 @@ void show_max_rate(const Options& options, const std::string& name) {
     }
     return {};
   };
-  std::fputs(read_document<Json>(asked->body, read).value_or("").c_str(), stdout);
+  std::fputs(read_document(asked->body, read).value_or("").c_str(), stdout);
 }
 
 /// Creates a bucket or changes its settings.
@@ -284,7 +279,7 @@ std::string catalog_warning(const Options& options, const std::string& name) {
     }
     return {};
   };
-  return read_document<Json>(asked->body, look).value_or("");
+  return read_document(asked->body, look).value_or("");
 }
 
 int confirm_deletion(const Options& options, const std::string& name, const std::string& more) {

@@ -8,13 +8,12 @@
 #include <system_error>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "base/env/posix/paths.h"
 #include "base/env/tls/pem_content.h"
 #include "tools/cluster_admin/certificates/certificates.h"
 #include "tools/cluster_admin/certificates/pem_files.h"
 #include "tools/cluster_admin/commands.h"
+#include "tools/cluster_admin/views/json.h"
 
 namespace coterie::admin_tool {
 namespace {
@@ -203,14 +202,14 @@ std::string next_steps(const CertificatesOptions& own) {
 void show_certificate(const Options& options, const CertificatesOptions& own,
                       const CertificateFacts& facts) {
   if (options.json) {
-    const nlohmann::ordered_json document = {{"format", 1},
-                                             {"action", own.action},
-                                             {"certificate", own.file(".crt").string()},
-                                             {"key", own.file(".key").string()},
-                                             {"authority", own.authority_file(".crt").string()},
-                                             {"cluster", facts.cluster},
-                                             {"hosts", facts.hosts},
-                                             {"expires_ms", facts.until * 1000}};
+    const Json document = {{"format", 1},
+                           {"action", own.action},
+                           {"certificate", own.file(".crt").string()},
+                           {"key", own.file(".key").string()},
+                           {"authority", own.authority_file(".crt").string()},
+                           {"cluster", facts.cluster},
+                           {"hosts", facts.hosts},
+                           {"expires_ms", facts.until * 1000}};
     std::printf("%s\n", document.dump().c_str());
     return;
   }

@@ -4,16 +4,13 @@
 #include <cstdio>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "base/text/text.h"
 #include "tools/cluster_admin/commands.h"
 #include "tools/cluster_admin/commands/changes.h"
+#include "tools/cluster_admin/views/json.h"
 
 namespace coterie::admin_tool {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 constexpr std::size_t change_digits_most = 19;
 

@@ -2,7 +2,7 @@
 
 #include <cstdio>
 
-#include <nlohmann/json.hpp>
+#include "tools/cluster_admin/views/json.h"
 
 namespace coterie::admin_tool {
 
@@ -19,7 +19,6 @@ PlanLook look_of(const Options& options) {
 
 int begin_plan(const Options& options, const std::string& hash, bool is_forced,
                const Retry& next_hash) {
-  using Json = nlohmann::ordered_json;
   const auto order_for = [is_forced](const std::string& plan) {
     Json order = {{"action", "commit"}, {"hash", plan}};
     if (is_forced) order["force"] = true;

@@ -3,20 +3,16 @@
 #include <cmath>
 #include <cstdint>
 
-#include <nlohmann/json.hpp>
-
 #include "tools/cluster_admin/commands.h"
 #include "tools/cluster_admin/commands/notes.h"
 #include "tools/cluster_admin/commands/scrub_command.h"
 #include "tools/cluster_admin/commands/waiting.h"
-#include "tools/cluster_admin/views/fields.h"
+#include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/table.h"
 #include "tools/cluster_admin/views/transfer_views.h"
 
 namespace coterie::admin_tool {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 constexpr const char* compact_path = "/v1/compact";
 /// The command compacts anyway if the flushed keys have not become fewer for this long.
@@ -36,7 +32,7 @@ std::string compaction_text(const Json& node) {
 }
 
 Result<Rendered> compact_view(const std::string& merged, bool use_color) {
-  return read_document<Json>(merged, [&](const Json& document) {
+  return read_document(merged, [&](const Json& document) {
     Table table({{"node"},
                  {"compaction"},
                  {"before", true},
@@ -69,7 +65,7 @@ Result<Rendered> compact_view(const std::string& merged, bool use_color) {
 }
 
 Result<Progress> compact_progress(const std::string& merged) {
-  return read_document<Json>(merged, [](const Json& document) {
+  return read_document(merged, [](const Json& document) {
     Progress out{.silent = document.at("silent").size()};
     for (const auto& node : document.at("nodes")) {
       if (node.at("shards_answering") != node.at("shards")) out.silent += 1;
@@ -97,7 +93,7 @@ void await_flushed_keys(const Options& options, const Members& one) {
   std::uint64_t least_bytes = UINT64_MAX;
   auto shrunk_at = std::chrono::steady_clock::now();
   (void)wait_for_end(options, one, compact_path, [&](const std::string& merged) {
-    return read_document<Json>(merged, [&](const Json& document) {
+    return read_document(merged, [&](const Json& document) {
       Progress out;
       for (const auto& node : document.at("nodes")) {
         const auto bytes = node.value<std::uint64_t>("flushed_bytes", 0);

@@ -5,10 +5,9 @@
 #include <cstdio>
 #include <thread>
 
-#include <nlohmann/json.hpp>
-
 #include "tools/cluster_admin/commands.h"
 #include "tools/cluster_admin/commands/removal.h"
+#include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/name_views.h"
 #include "tools/repeat.h"
 
@@ -33,7 +32,7 @@ bool has_stopped(const Options& options, const Address& door) {
 }
 
 bool is_member_in(const std::string& status, const std::string& id) {
-  const auto document = nlohmann::ordered_json::parse(status);
+  const auto document = Json::parse(status);
   return std::ranges::any_of(document.at("nodes"), [&id](const auto& node) {
     return node.at("id") == id && node.at("member").template get<bool>();
   });
@@ -56,7 +55,7 @@ int run_drain(const Options& options, const DrainOptions& own) {
                     "node " + name + " does not answer: it is dead or has stopped already");
   }
   const Address door = members->doors[static_cast<std::size_t>(at - members->ids.begin())];
-  nlohmann::ordered_json order = nlohmann::ordered_json::object();
+  Json order = Json::object();
   if (own.is_forced) order["force"] = true;
   Options careful = options;
   careful.access = members->access;

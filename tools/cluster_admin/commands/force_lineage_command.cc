@@ -2,10 +2,9 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "tools/cluster_admin/commands.h"
 #include "tools/cluster_admin/commands/changes.h"
+#include "tools/cluster_admin/views/json.h"
 
 namespace coterie::admin_tool {
 namespace {
@@ -26,7 +25,7 @@ int run_force_lineage(const Options& options, const ForceLineageOptions& own) {
     if (!id) return id.error();
     lost += (lost.empty() ? "" : ",") + *id;
   }
-  nlohmann::ordered_json order = {{"action", "force_lineage"}, {"lost", lost}};
+  Json order = {{"action", "force_lineage"}, {"lost", lost}};
   if (own.is_sure) order["confirmed"] = true;
   const auto answer = tell_changes(options, order.dump());
   if (!answer) return answer.error();

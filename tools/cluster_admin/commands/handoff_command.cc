@@ -1,9 +1,8 @@
 #include <string>
 
-#include <nlohmann/json.hpp>
-
 #include "tools/cluster_admin/commands.h"
 #include "tools/cluster_admin/commands/notes.h"
+#include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/table.h"
 #include "tools/cluster_admin/views/transfer_views.h"
 
@@ -25,7 +24,7 @@ int run_handoff(const Options& options, const HandoffOptions& own) {
   const auto members = members_of(options);
   if (!members) return members.error();
   if (own.action.empty()) return show(options, answers_of(*members, "/v1/handoff"), handoff_view);
-  nlohmann::ordered_json order = {{"action", own.action}};
+  Json order = {{"action", own.action}};
   if (needs_target) {
     const auto target = member_named(options, *members, own.target);
     if (!target) return target.error();

@@ -6,20 +6,16 @@
 #include <thread>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "ring/index.h"
 #include "tools/cluster_admin/commands.h"
 #include "tools/cluster_admin/commands/backup_parts.h"
 #include "tools/cluster_admin/commands/bucket_command.h"
 #include "tools/cluster_admin/commands/waiting.h"
-#include "tools/cluster_admin/views/fields.h"
+#include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/table.h"
 
 namespace coterie::admin_tool {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 constexpr const char* indexes_path = "/v1/indexes";
 constexpr auto index_poll_period = std::chrono::milliseconds(300);
@@ -258,7 +254,7 @@ void declare_index(OptionList& list, IndexOptions& own) {
 }  // namespace
 
 Result<Rendered> indexes_view(const std::string& document, bool use_color) {
-  return read_document<Json>(document, [&](const Json& all) {
+  return read_document(document, [&](const Json& all) {
     Table table({{"bucket"},
                  {"index"},
                  {"fields"},
@@ -301,7 +297,7 @@ void warn_of_blocked_indexes(const Options& options, const std::vector<std::stri
     return true;
   };
   // Older nodes answer with an error. They have no indexes.
-  (void)read_document<Json>(asked->body, warn);
+  (void)read_document(asked->body, warn);
 }
 
 Command index_command() {

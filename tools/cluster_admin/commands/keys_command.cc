@@ -4,9 +4,8 @@
 #include <string>
 #include <thread>
 
-#include <nlohmann/json.hpp>
-
 #include "tools/cluster_admin/commands.h"
+#include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/table.h"
 
 namespace coterie::admin_tool {
@@ -21,7 +20,7 @@ struct KeysOptions {
 };
 
 Result<Rendered> keys_view(const std::string& text, bool use_color) {
-  const auto document = nlohmann::ordered_json::parse(text);
+  const auto document = Json::parse(text);
   const bool encrypts = document.at("encrypts").get<bool>();
   Table table({{.heading = "key"}, {.heading = "state"}});
   for (const auto& key : document.at("keys")) {
@@ -41,15 +40,14 @@ Result<Rendered> keys_view(const std::string& text, bool use_color) {
 
 /// Sends the order for one step of a gossip key rotation, and prints how many nodes confirmed it.
 /// `what` describes the step in that message.
-std::expected<nlohmann::ordered_json, int> rotation_step(const Options& options,
-                                                         const nlohmann::ordered_json& order,
-                                                         const char* what) {
+std::expected<Json, int> rotation_step(const Options& options, const Json& order,
+                                       const char* what) {
   const auto answer = tell_one(options, *Address::parse(options.node), "/v1/keys", order.dump());
   if (!answer) {
     std::fprintf(stderr, "The rotation did not finish. It is safe to run it again.\n");
     return std::unexpected(answer.error());
   }
-  auto document = nlohmann::ordered_json::parse(*answer);
+  auto document = Json::parse(*answer);
   if (options.json) return document;
   const std::size_t confirmed = document.at("confirmed").size();
   std::printf("%zu of %zu nodes %s %s\n", confirmed, confirmed + document.at("away").size(), what,

@@ -2,18 +2,14 @@
 
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "base/text/byte_sizes.h"
 #include "tools/cluster_admin/commands/backup_parts.h"
 #include "tools/cluster_admin/commands/changes.h"
-#include "tools/cluster_admin/views/fields.h"
+#include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/name_views.h"
 
 namespace coterie::admin_tool {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 /// Returns the notes on a size limit. The order may contain only the limit or only the eviction
 /// policy, so this function asks the node for both.
@@ -35,7 +31,7 @@ Notes size_limit_notes(const Options& options, const Json& order) {
     // The order was for an S3 bucket.
     return size_in(order.value("max_bytes", "")).value_or(0) == 0 ? Notes() : Notes{refuses};
   };
-  return read_document<Json>(asked->body, read).value_or(Notes());
+  return read_document(asked->body, read).value_or(Notes());
 }
 
 std::string with_notes(const std::string& document, const Notes& notes) {
@@ -43,7 +39,7 @@ std::string with_notes(const std::string& document, const Notes& notes) {
     all["notes"] = notes;
     return all.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
   };
-  return read_document<Json>(document, add).value_or(document);
+  return read_document(document, add).value_or(document);
 }
 
 }  // namespace
@@ -80,7 +76,7 @@ Notes staged_notes(const Options& options, const Members& members) {
       }
       return all;
     };
-    const auto staged = read_document<Json>(with_names(answers[i]->body, names), read).value_or("");
+    const auto staged = read_document(with_names(answers[i]->body, names), read).value_or("");
     if (staged.empty()) continue;
     Options there = options;
     there.node = members.doors[i].text();
@@ -101,7 +97,7 @@ Notes running_change_notes(const Options& options, const std::string& changes) {
     }
     return out;
   };
-  return read_document<Json>(changes, read).value_or(Notes());
+  return read_document(changes, read).value_or(Notes());
 }
 
 Notes absent_member_notes(const Members& members) {
@@ -115,7 +111,7 @@ Notes absent_member_notes(const Members& members) {
     if (names.empty()) return Notes();
     return Notes{"the command has left out these members, because they are away: " + names};
   };
-  return read_document<Json>(members.status, read).value_or(Notes());
+  return read_document(members.status, read).value_or(Notes());
 }
 
 Notes bucket_notes(const Options& options, const std::string& order_text) {

@@ -3,11 +3,10 @@
 #include <cstdio>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "tools/cluster_admin/commands.h"
 #include "tools/cluster_admin/commands/changes.h"
 #include "tools/cluster_admin/commands/notes.h"
+#include "tools/cluster_admin/views/json.h"
 
 namespace coterie::admin_tool {
 namespace {
@@ -57,7 +56,7 @@ int run_unstage(const Options& options, const UnstageOptions& own) {
       is_ambiguous ? "" : staged_newcomer(asked->body, named ? named->id : own.node);
   const auto node = newcomer.empty() ? id_of(options, own.node) : newcomer;
   if (!node) return node.error();
-  const nlohmann::ordered_json order = {{"action", "unstage"}, {"node", *node}};
+  const Json order = {{"action", "unstage"}, {"node", *node}};
   const auto answer = tell_changes(options, order.dump());
   if (!answer) return answer.error();
   return show_with_notes(options, *answer,

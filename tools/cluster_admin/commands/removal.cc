@@ -8,15 +8,12 @@
 #include <iostream>
 #include <set>
 
-#include <nlohmann/json.hpp>
-
+#include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/name_views.h"
 #include "tools/cluster_admin/views/table.h"
 
 namespace coterie::admin_tool {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 /// Counts the partitions that the dead node owns. A partition is `endangered` if it may have
 /// acknowledged writes that no live node holds.

@@ -1,18 +1,15 @@
 #include <cstdint>
 
-#include <nlohmann/json.hpp>
-
 #include "base/text/text.h"
 #include "tools/cluster_admin/commands.h"
 #include "tools/cluster_admin/commands/notes.h"
 #include "tools/cluster_admin/commands/waiting.h"
+#include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/repair_views.h"
 #include "tools/cluster_admin/views/table.h"
 
 namespace coterie::admin_tool {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 /// The options shared by the `verify` and `repair` commands.
 struct CompareOptions {

@@ -2,14 +2,11 @@
 
 #include <set>
 
-#include <nlohmann/json.hpp>
-
 #include "tools/cluster_admin/commands/backup_parts.h"
+#include "tools/cluster_admin/views/json.h"
 
 namespace coterie::admin_tool {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 /// Returns the names of the cluster's users, or an exit code on failure.
 std::expected<std::set<std::string>, int> present_users(const Options& options) {

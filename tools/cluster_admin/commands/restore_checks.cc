@@ -3,19 +3,16 @@
 #include <algorithm>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "base/text/text.h"
 #include "base/wire/feature_bits.h"
 #include "base/wire/upgrade_hold.h"
 #include "tools/cluster_admin/commands/backup_parts.h"
 #include "tools/cluster_admin/commands/changes.h"
+#include "tools/cluster_admin/views/json.h"
 #include "tools/wall_clock.h"
 
 namespace coterie::admin_tool {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 /// Returns the names of the staging buckets, with the oldest first.
 std::expected<std::vector<std::string>, int> staging_buckets(const Options& options) {

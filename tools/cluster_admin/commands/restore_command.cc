@@ -3,8 +3,6 @@
 #include <ranges>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "base/text/name_rules.h"
 #include "base/wire/feature_bits.h"
 #include "ring/epoch_check.h"
@@ -20,14 +18,12 @@
 #include "tools/cluster_admin/commands/restore_accounts.h"
 #include "tools/cluster_admin/commands/restore_checks.h"
 #include "tools/cluster_admin/commands/restore_indexes.h"
-#include "tools/cluster_admin/views/rate_views.h"
+#include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/table.h"
 #include "tools/wall_clock.h"
 
 namespace coterie::admin_tool {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 struct RestoreOptions {
   std::string directory;

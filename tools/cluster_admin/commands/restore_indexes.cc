@@ -2,16 +2,13 @@
 
 #include <algorithm>
 
-#include <nlohmann/json.hpp>
-
 #include "base/index_limits.h"
 #include "ring/index.h"
 #include "tools/cluster_admin/commands/backup_parts.h"
+#include "tools/cluster_admin/views/json.h"
 
 namespace coterie::admin_tool {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 Json indexes_in(const Json& ring, const std::string& bucket_name) {
   for (const auto& bucket : ring.at("buckets")) {

@@ -3,18 +3,14 @@
 #include <algorithm>
 #include <cstdint>
 
-#include <nlohmann/json.hpp>
-
 #include "tools/cluster_admin/commands.h"
 #include "tools/cluster_admin/commands/notes.h"
-#include "tools/cluster_admin/views/fields.h"
+#include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/table.h"
 #include "tools/cluster_admin/views/transfer_views.h"
 
 namespace coterie::admin_tool {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 std::string state_of(const Json& node) {
   const auto& walk = node.at("walk");
@@ -123,7 +119,7 @@ std::expected<Members, int> asked_members(const Options& options, const std::str
 }
 
 Result<Rendered> scrub_view(const std::string& merged, bool use_color) {
-  return read_document<Json>(merged, [&](const Json& document) {
+  return read_document(merged, [&](const Json& document) {
     auto out = scrub_rendered(document, use_color);
     out.text += silent_text(merged, use_color);
     return out;
@@ -131,7 +127,7 @@ Result<Rendered> scrub_view(const std::string& merged, bool use_color) {
 }
 
 Result<Progress> scrub_progress(const std::string& merged, const std::vector<std::string>& ids) {
-  return read_document<Json>(merged, [&](const Json& document) {
+  return read_document(merged, [&](const Json& document) {
     Progress out{.silent = document.at("silent").size()};
     for (const auto& node : document.at("nodes")) {
       const bool is_asked = std::ranges::find(ids, node.at("node").get<std::string>()) != ids.end();

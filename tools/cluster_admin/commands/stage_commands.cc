@@ -6,20 +6,17 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "tools/cluster_admin/commands.h"
 #include "tools/cluster_admin/commands/autopilot_command.h"
 #include "tools/cluster_admin/commands/changes.h"
 #include "tools/cluster_admin/commands/notes.h"
 #include "tools/cluster_admin/commands/removal.h"
 #include "tools/cluster_admin/views/autopilot_views.h"
+#include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/name_views.h"
 
 namespace coterie::admin_tool {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 constexpr int new_plans_most = 3;
 constexpr const char* yes_help = "show the plan and commit it at once, if it has no problem";

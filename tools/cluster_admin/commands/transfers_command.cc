@@ -1,11 +1,10 @@
 #include <algorithm>
 #include <string>
 
-#include <nlohmann/json.hpp>
-
 #include "tools/cluster_admin/commands.h"
 #include "tools/cluster_admin/commands/notes.h"
 #include "tools/cluster_admin/commands/watch.h"
+#include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/stream_views.h"
 
 namespace coterie::admin_tool {
@@ -18,7 +17,7 @@ struct TransfersOptions {
 
 /// Leaves out the members that have not answered, so that a second request does not wait for them.
 Members without_silent(Members members, const std::string& merged) {
-  const auto document = nlohmann::json::parse(merged);
+  const auto document = Json::parse(merged);
   for (const auto& silent : document.at("silent")) {
     const auto id = std::ranges::find(members.ids, silent.at("node").get<std::string>());
     if (id == members.ids.end()) continue;

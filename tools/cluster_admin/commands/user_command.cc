@@ -8,8 +8,6 @@
 #include <system_error>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "base/account_limits.h"
 #include "base/env/posix/local_proof.h"
 #include "base/env/posix/paths.h"
@@ -17,12 +15,11 @@
 #include "base/utf8.h"
 #include "tools/cluster_admin/commands.h"
 #include "tools/cluster_admin/commands/notes.h"
+#include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/user_views.h"
 
 namespace coterie::admin_tool {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 struct UserOptions {
   std::string action;

@@ -3,12 +3,10 @@
 #include <sstream>
 #include <utility>
 
-#include <nlohmann/json.hpp>
+#include "tools/cluster_admin/views/json.h"
 
 namespace coterie::admin_tool::doctor {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 void remove_keys(Json& json) {
   if (!json.is_structured()) return;

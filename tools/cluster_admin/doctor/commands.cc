@@ -12,14 +12,13 @@
 #include <thread>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "base/env/posix/paths.h"
 #include "tools/cli/command_line.h"
 #include "tools/cluster_admin/commands.h"
 #include "tools/cluster_admin/commands/status_command.h"
 #include "tools/cluster_admin/doctor/bundle.h"
 #include "tools/cluster_admin/doctor/report.h"
+#include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/name_views.h"
 #include "tools/cluster_admin/views/table.h"
 
@@ -122,7 +121,6 @@ Result<void> write_bundle(const std::string& path, const std::string& text) {
 }
 
 int run_bundle(const Options& options, const DoctorOptions& own) {
-  using Json = nlohmann::ordered_json;
   const std::string path = own.file.empty() ? dated_bundle_name() : own.file;
   if (auto fit = check_file_path(path); !fit && path != "-") {
     return usage_error(options, fit.error().message);

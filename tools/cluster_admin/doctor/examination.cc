@@ -3,15 +3,11 @@
 #include <algorithm>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "base/limits.h"
-#include "tools/cluster_admin/views/fields.h"
+#include "tools/cluster_admin/views/json.h"
 
 namespace coterie::admin_tool::doctor {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 std::string text_at(const Json& object, const char* field) {
   return object.at(field).is_null() ? "" : object.at(field).get<std::string>();

@@ -1,13 +1,10 @@
 #include "tools/cluster_admin/doctor/report.h"
 
-#include <nlohmann/json.hpp>
-
+#include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/table.h"
 
 namespace coterie::admin_tool::doctor {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 const char* level_of(const Finding& finding) {
   return finding.severity == Severity::critical ? "critical" : "warning";

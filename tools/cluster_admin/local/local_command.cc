@@ -6,8 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "base/text/text.h"
 #include "ring/sites.h"
 #include "tools/cli/profile.h"
@@ -15,6 +13,7 @@
 #include "tools/cluster_admin/local/local_cluster.h"
 #include "tools/cluster_admin/local/local_cut.h"
 #include "tools/cluster_admin/local/local_readiness.h"
+#include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/table.h"
 
 namespace coterie::admin_tool {
@@ -82,13 +81,12 @@ std::string local_mistake(const LocalOptions& own) {
 }
 
 void print_local_json(const std::filesystem::path& directory, std::span<const LocalNode> nodes) {
-  using Document = nlohmann::ordered_json;
-  Document out = {{"format", 1}, {"directory", directory.string()}, {"nodes", Document::array()}};
+  Json out = {{"format", 1}, {"directory", directory.string()}, {"nodes", Json::array()}};
   for (const auto& node : nodes) {
     auto& entry = out["nodes"].emplace_back();
     entry["number"] = node.number;
     entry["running"] = node.process.has_value();
-    entry["process"] = node.process ? Document(node.process->id()) : Document();
+    entry["process"] = node.process ? Json(node.process->id()) : Json();
     entry["config"] = (node.directory / local_config_file).string();
     entry["log"] = (node.directory / local_log_file).string();
     auto& addresses = entry["addresses"];
@@ -97,12 +95,12 @@ void print_local_json(const std::filesystem::path& directory, std::span<const Lo
     addresses["peer"] = node.config->peer.text();
     addresses["gossip"] = node.config->gossip.text();
     addresses["admin"] = node.config->admin.text();
-    addresses["redis"] = node.config->redis ? Document(node.config->redis->text()) : Document();
-    addresses["s3"] = node.config->s3 ? Document(node.config->s3->text()) : Document();
-    addresses["http"] = node.config->http ? Document(node.config->http->text()) : Document();
+    addresses["redis"] = node.config->redis ? Json(node.config->redis->text()) : Json();
+    addresses["s3"] = node.config->s3 ? Json(node.config->s3->text()) : Json();
+    addresses["http"] = node.config->http ? Json(node.config->http->text()) : Json();
   }
   out["cut"] = local_sides(nodes);
-  std::printf("%s\n", out.dump(-1, ' ', false, Document::error_handler_t::replace).c_str());
+  std::printf("%s\n", out.dump(-1, ' ', false, Json::error_handler_t::replace).c_str());
 }
 
 /// Returns true if the tools go to this cluster without options.

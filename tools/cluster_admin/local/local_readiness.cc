@@ -8,7 +8,7 @@
 #include <string>
 #include <thread>
 
-#include <nlohmann/json.hpp>
+#include "tools/cluster_admin/views/json.h"
 
 namespace coterie::admin_tool {
 namespace {
@@ -40,13 +40,12 @@ bool runs_with_gossip_door(std::span<const LocalNode> nodes, const std::string& 
   });
 }
 
-bool has_failed_disk(const nlohmann::ordered_json& node) {
+bool has_failed_disk(const Json& node) {
   return node.contains("disk") && node.at("disk") == "failed";
 }
 
 /// Given a /v1/status document, returns why the cluster is not ready, or an empty string if it is.
-std::string unready_in(const nlohmann::ordered_json& status, std::span<const LocalNode> nodes,
-                       std::uint8_t side) {
+std::string unready_in(const Json& status, std::span<const LocalNode> nodes, std::uint8_t side) {
   bool do_all_run = true;
   for (const auto& other : status.at("nodes")) {
     if (!other.at("member").get<bool>()) continue;
@@ -80,7 +79,7 @@ std::string why_unready(const Options& options, const LocalNode& asked_node,
   std::string unhealthy = health->status == 200 ? "" : error_text(health->body);
   // With accounts enabled, /v1/status requires a login, so fall back to the health check.
   if (asked->status != 200) return config.initial_members.empty() ? "" : unhealthy;
-  const auto status = nlohmann::ordered_json::parse(asked->body);
+  const auto status = Json::parse(asked->body);
   if (status.at("verdict").at("level") == "forming") {
     // A node added to an existing cluster (no initial members) reports "forming" until it joins.
     // That is expected, so treat the node as ready.

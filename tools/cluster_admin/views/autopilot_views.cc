@@ -8,16 +8,12 @@
 #include <utility>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
-#include "tools/cluster_admin/views/fields.h"
+#include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/table.h"
 
 namespace coterie::admin_tool {
 namespace piloting {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 constexpr std::size_t actions_shown = 10;
 
@@ -217,7 +213,7 @@ std::string balancing_lines(const Json& balancing, const PlanLook& look) {
 }  // namespace piloting
 
 Result<Rendered> autopilot_view(const std::string& document, const PlanLook& look) {
-  return read_document<piloting::Json>(document, [&look](const piloting::Json& json) {
+  return read_document(document, [&look](const Json& json) {
     Rendered out;
     out.text = piloting::policy_lines(json, look) + piloting::outlook_lines(json, look.use_color) +
                piloting::action_lines(json, look) + piloting::waiting_table(json, look.use_color);
@@ -229,21 +225,21 @@ Result<Rendered> autopilot_view(const std::string& document, const PlanLook& loo
 }
 
 Result<Rendered> policy_view(const std::string& document, const PlanLook& look) {
-  return read_document<piloting::Json>(document, [&look](const piloting::Json& json) {
+  return read_document(document, [&look](const Json& json) {
     return Rendered{piloting::policy_lines(json, look) +
                     piloting::outlook_lines(json, look.use_color)};
   });
 }
 
 Result<Rendered> balancing_view(const std::string& document, const PlanLook& look) {
-  return read_document<piloting::Json>(document, [&look](const piloting::Json& json) {
+  return read_document(document, [&look](const Json& json) {
     return Rendered{piloting::balancing_lines(json.at("balancing"), look)};
   });
 }
 
 std::string autopilot_lines(const std::string& status, bool use_color) {
   // Older builds do not send this field.
-  const auto pilot = piloting::Json::parse(status).value("autopilot", piloting::Json());
+  const auto pilot = Json::parse(status).value("autopilot", Json());
   if (pilot.is_null()) return "";
   const auto& latest = pilot.at("latest_action");
   const bool is_off = pilot.at("mode") == "off";

@@ -1,17 +1,13 @@
-#include "tools/cluster_admin/views/feed_views.h"
-
 #include <algorithm>
 #include <cstdint>
 
-#include <nlohmann/json.hpp>
-
-#include "tools/cluster_admin/views/fields.h"
+#include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/table.h"
 
 namespace coterie::admin_tool {
 namespace {
 
-std::vector<Cell> reader_cells(const nlohmann::ordered_json& reader) {
+std::vector<Cell> reader_cells(const Json& reader) {
   std::string state = reader.at("state");
   std::ranges::replace(state, '_', ' ');
   const Color color = reader.at("advice").is_null() ? Color::none : Color::warning;
@@ -21,7 +17,7 @@ std::vector<Cell> reader_cells(const nlohmann::ordered_json& reader) {
           {state, color}};
 }
 
-std::string feed_advice(const nlohmann::ordered_json& feed) {
+std::string feed_advice(const Json& feed) {
   const std::string bucket = feed.at("bucket");
   std::string out;
   if (!feed.at("trouble").is_null()) {
@@ -44,8 +40,7 @@ std::string feed_advice(const nlohmann::ordered_json& feed) {
 
 }  // namespace
 
-std::string feed_lines(const std::string& status_document, bool use_color) {
-  const auto status = nlohmann::ordered_json::parse(status_document);
+std::string feed_lines(const Json& status, bool use_color) {
   if (!status.contains("feeds") || status.at("feeds").empty()) return {};
   Table table({{"feed"}, {"keeps", true}, {"notes", true}, {"reader"}, {"lag", true}, {"state"}});
   std::string advice;

@@ -1,12 +1,9 @@
-#include "tools/cluster_admin/views/file_views.h"
-
 #include <algorithm>
 #include <cstdint>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "base/text/byte_sizes.h"
+#include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/table.h"
 
 namespace coterie::admin_tool {
@@ -14,7 +11,7 @@ namespace {
 
 constexpr std::size_t file_buckets_shown = 10;
 
-std::string traffic_line(const nlohmann::ordered_json& nodes) {
+std::string traffic_line(const Json& nodes) {
   const auto sum = [&nodes](const char* name) {
     std::uint64_t out = 0;
     for (const auto& node : nodes) {
@@ -30,7 +27,7 @@ std::string traffic_line(const nlohmann::ordered_json& nodes) {
 }
 
 /// Returns a text such as " (public by policy; versions)". Earlier releases send only `public`.
-std::string traits_text(const nlohmann::ordered_json& bucket) {
+std::string traits_text(const Json& bucket) {
   std::string out = bucket.at("public") == true ? "public" : "";
   const auto ways = bucket.value("public_by", std::vector<std::string>());
   for (const std::string& way : ways) {
@@ -46,7 +43,7 @@ std::string traits_text(const nlohmann::ordered_json& bucket) {
   return out.empty() ? "" : " (" + out + ")";
 }
 
-bool goes_early(const nlohmann::ordered_json& status) {
+bool goes_early(const Json& status) {
   const auto says_so = [](const auto& part) {
     return part.is_object() && part.value("garbage_goes_early", false);
   };
@@ -58,8 +55,7 @@ bool goes_early(const nlohmann::ordered_json& status) {
 
 }  // namespace
 
-std::string file_lines(const std::string& status_document, bool use_color) {
-  const auto status = nlohmann::ordered_json::parse(status_document);
+std::string file_lines(const Json& status, bool use_color) {
   if (!status.contains("files") || status.at("files").is_null()) return {};
   const auto& files = status.at("files");
   Table table(

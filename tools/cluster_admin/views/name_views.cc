@@ -4,14 +4,11 @@
 #include <string_view>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
+#include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/plan_views.h"
 
 namespace coterie::admin_tool {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 /// The fields whose texts come from users.
 constexpr std::string_view verbatim_fields[] = {"bucket", "buckets",  "key",  "node_name",

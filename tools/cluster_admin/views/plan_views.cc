@@ -5,17 +5,12 @@
 #include <set>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
-#include "tools/cluster_admin/views/fields.h"
-#include "tools/cluster_admin/views/resize_view.h"
+#include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/stream_views.h"
 #include "tools/cluster_admin/views/table.h"
 
 namespace coterie::admin_tool {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 constexpr std::size_t pairs_shown = 16;
 constexpr std::size_t id_digits = 32;
@@ -23,6 +18,36 @@ constexpr std::size_t name_digits = 8;
 
 std::string percent(const Json& share) {
   return with_digits(share.get<double>() * 100, 1) + " %";
+}
+
+/// Describes how a plan changes the number of copies, and each bucket's R and W. Returns an empty
+/// string if the plan is not a resize.
+std::string resize_lines(const Json& plan) {
+  const Json resize = plan.value("resize", Json());
+  if (resize.is_null()) return "";
+  const auto copies = [&resize](const std::string& when) {
+    return resize.value("sites_" + when, resize.at("replicas_" + when).dump());
+  };
+  std::string out =
+      "\ncopies of each record: " + copies("before") + " now, " + copies("after") + " after\n";
+  for (const auto& bucket : resize.at("buckets")) {
+    out += "  bucket " + bucket.at("name").get<std::string>() +
+           ": R=" + bucket.at("r_before").dump() + " W=" + bucket.at("w_before").dump() +
+           " now, R=" + bucket.at("r_after").dump() + " W=" + bucket.at("w_after").dump() +
+           " after\n";
+  }
+  return out;
+}
+
+/// Returns how many copies a plan transfers. A resize sends copies to existing owners, too.
+std::uint64_t copies_to_move(const Json& plan) {
+  std::uint64_t copies = 0;
+  if (plan.value("resize", Json()).is_null()) {
+    for (const auto& node : plan.at("nodes")) copies += number(node, "gained");
+  } else {
+    for (const auto& pair : plan.at("pairs")) copies += number(pair, "partitions");
+  }
+  return copies;
 }
 
 std::string name_of(const Json& id) {
@@ -465,13 +490,13 @@ std::string warnings_of(const std::string& document, const std::string& hash) {
 }
 
 Result<Rendered> plan_view(const std::string& document, const PlanLook& look) {
-  return read_document<Json>(document, [&look](const Json& json) {
+  return read_document(document, [&look](const Json& json) {
     return json.at("plan").is_null() ? without_plan(json, look) : with_plan(json, look);
   });
 }
 
 Result<Rendered> staged_view(const std::string& document, const PlanLook& look) {
-  return read_document<Json>(document, [&look](const Json& json) {
+  return read_document(document, [&look](const Json& json) {
     const auto& staged = json.at("staged");
     Rendered out;
     if (!look.removed.empty() && !is_staged_of(staged, look.removed)) {

@@ -2,16 +2,12 @@
 
 #include <algorithm>
 
-#include <nlohmann/json.hpp>
-
-#include "tools/cluster_admin/views/fields.h"
+#include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/table.h"
 #include "tools/cluster_admin/views/transfer_views.h"
 
 namespace coterie::admin_tool {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 void add(RepairProgress& all, const Json& command) {
   if (command.at("ended_ms").is_null()) all.is_over = false;
@@ -95,7 +91,7 @@ Rendered repair_rendered(const Json& merged, bool use_color) {
 
 Result<RepairProgress> repair_progress(const std::string& merged,
                                        const std::vector<std::string>& ids) {
-  return read_document<Json>(merged, [&](const Json& document) {
+  return read_document(merged, [&](const Json& document) {
     RepairProgress out{.silent = document.at("silent").size()};
     for (const auto& node : document.at("nodes")) {
       const auto& command = node.at("command");
@@ -123,7 +119,7 @@ std::string progress_text(const RepairProgress& progress) {
 }
 
 Result<Rendered> repair_view(const std::string& merged, bool use_color) {
-  return read_document<Json>(merged, [&](const Json& document) {
+  return read_document(merged, [&](const Json& document) {
     auto out = repair_rendered(document, use_color);
     out.text += silent_text(merged, use_color);
     return out;

@@ -8,16 +8,12 @@
 #include <string_view>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "base/limits.h"
-#include "tools/cluster_admin/views/fields.h"
+#include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/name_views.h"
 
 namespace coterie::admin_tool {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 constexpr std::uint64_t slack_records = 1000;
 /// The maximum number of node names in the notice about a bucket that is over its share.
@@ -290,7 +286,7 @@ Json merge(const Fetched& asked, const std::vector<OtherAnswer>& others) {
 }  // namespace
 
 Result<std::vector<OtherDoor>> other_doors(const std::string& status) {
-  return read_document<Json>(status, [&](const Json& document) {
+  return read_document(status, [&](const Json& document) {
     std::vector<OtherDoor> out;
     for (const auto& node : document.at("nodes")) {
       const auto& door = node.at("addresses").at("admin");

@@ -3,19 +3,13 @@
 #include <cstdlib>
 #include <map>
 
-#include <nlohmann/json.hpp>
-
 #include "tools/cluster_admin/views/autopilot_views.h"
-#include "tools/cluster_admin/views/feed_views.h"
-#include "tools/cluster_admin/views/fields.h"
-#include "tools/cluster_admin/views/file_views.h"
+#include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/table.h"
 #include "tools/cluster_admin/views/views.h"
 
 namespace coterie::admin_tool {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 Color color_of_level(const std::string& level) {
   if (level == "ok") return Color::good;
@@ -405,13 +399,13 @@ std::string silent_doors(const Json& status) {
 }  // namespace
 
 Result<Rendered> status_view(const std::string& document, bool use_color) {
-  return read_document<Json>(document, [&](const Json& status) {
+  return read_document(document, [&](const Json& status) {
     Rendered out{.is_well = status.at("verdict").at("level") == "ok"};
     out.text = headline(status, use_color) + "\n" + cluster_lines(status) +
                autopilot_lines(document, use_color) + background_lines(status) +
                contention_line(status) + tls_lines(status) + encryption_line(status) + "\n" +
                site_table(status, use_color) + node_table(status, use_color) +
-               file_lines(document, use_color) + feed_lines(document, use_color);
+               file_lines(status, use_color) + feed_lines(status, use_color);
     const std::string silent = silent_doors(status);
     if (!silent.empty()) out.text += "\n" + silent;
     return out;

@@ -7,16 +7,12 @@
 #include <utility>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
-#include "tools/cluster_admin/views/fields.h"
+#include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/table.h"
 #include "tools/cluster_admin/views/transfer_views.h"
 
 namespace coterie::admin_tool {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 constexpr std::size_t streams_shown = 12;
 
@@ -255,7 +251,7 @@ std::string change_text(const Json& merged, const Json& change, bool with_all, b
 }
 
 Result<Rendered> transfers(const std::string& merged, bool with_all, bool use_color) {
-  return read_document<Json>(merged, [&](const Json& document) {
+  return read_document(merged, [&](const Json& document) {
     Rendered out;
     const auto changes = changes_of(document);
     if (changes.empty()) {

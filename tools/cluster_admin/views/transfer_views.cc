@@ -2,15 +2,11 @@
 
 #include <cstdint>
 
-#include <nlohmann/json.hpp>
-
-#include "tools/cluster_admin/views/fields.h"
+#include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/table.h"
 
 namespace coterie::admin_tool {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 std::string what_blocks(const Json& target) {
   const auto state = target.at("state").get<std::string>();
@@ -91,7 +87,7 @@ std::string silent_text(const std::string& merged, bool use_color) {
 }
 
 Result<Rendered> handoff_view(const std::string& merged, bool use_color) {
-  return read_document<Json>(merged, [&](const Json& document) {
+  return read_document(merged, [&](const Json& document) {
     return Rendered{.text = handoff_text(document, use_color) + silent_text(merged, use_color)};
   });
 }

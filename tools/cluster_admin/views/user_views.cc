@@ -1,15 +1,11 @@
 #include "tools/cluster_admin/views/user_views.h"
 
-#include <nlohmann/json.hpp>
-
-#include "tools/cluster_admin/views/fields.h"
+#include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/table.h"
 #include "tools/cluster_admin/views/transfer_views.h"
 
 namespace coterie::admin_tool {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 std::string scope_of_grant(const Json& grant) {
   if (grant.at("channels").get<bool>()) return "channels";

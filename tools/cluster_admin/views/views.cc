@@ -3,17 +3,13 @@
 #include <cmath>
 #include <map>
 
-#include <nlohmann/json.hpp>
-
 #include "base/limits.h"
-#include "tools/cluster_admin/views/fields.h"
+#include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/stream_views.h"
 #include "tools/cluster_admin/views/table.h"
 
 namespace coterie::admin_tool {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 std::string text_or_dash(const Json& value) {
   if (value.is_null()) return "-";
@@ -298,22 +294,22 @@ std::string config_text(const Json& document, bool use_color) {
 }  // namespace
 
 Result<Rendered> members_view(const std::string& document, bool use_color) {
-  return read_document<Json>(
+  return read_document(
       document, [&](const Json& json) { return Rendered{.text = members_text(json, use_color)}; });
 }
 
 Result<Rendered> ring_view(const std::string& document, bool use_color) {
-  return read_document<Json>(
+  return read_document(
       document, [&](const Json& json) { return Rendered{.text = ring_text(json, use_color)}; });
 }
 
 Result<Rendered> explain_view(const std::string& document, bool use_color) {
-  return read_document<Json>(
+  return read_document(
       document, [&](const Json& json) { return Rendered{.text = explain_text(json, use_color)}; });
 }
 
 Result<Rendered> config_view(const std::string& document, bool use_color) {
-  return read_document<Json>(
+  return read_document(
       document, [&](const Json& json) { return Rendered{.text = config_text(json, use_color)}; });
 }
 
