@@ -193,7 +193,7 @@ ARROWS = {
     "tools/cluster_admin/certificates": MACHINE,
     "tools/cluster_admin/commands": (*ADMIN_TOOL, "tools/cluster_admin/certificates",
                                      "tools/backup", "base/packing"),
-    "tools/cluster_admin/doctor": (*ADMIN_TOOL, "tools/cluster_admin/commands"),
+    "tools/cluster_admin/doctor": ADMIN_TOOL,
     "tools/cluster_admin/local": ADMIN_TOOL,
     "tools/cluster_admin/views": (*BASE, "ring", "tools/cluster_admin"),
 

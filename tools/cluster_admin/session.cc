@@ -132,6 +132,12 @@ std::expected<Fetched, int> ask(const Options& options, const std::string& path)
   return std::unexpected(complain(options, exit_unreachable, *error));
 }
 
+std::expected<Json, int> ask_json(const Options& options, const std::string& path) {
+  const auto asked = ask(options, path);
+  if (!asked) return std::unexpected(asked.error());
+  return Json::parse(asked->body);
+}
+
 Result<Fetched> ask_quietly(const Options& options, const std::string& path) {
   const auto address = Address::parse(options.node);
   return address ? fetch(options.access, *address, path) : std::unexpected(address.error());
@@ -171,6 +177,13 @@ std::expected<std::string, int> tell_one(const Options& options, const Address& 
   }
   error->message = ask_names(options).added_to(with_short_ids(error->message));
   return std::unexpected(complain(options, is_usage(*answer) ? exit_usage : exit_degraded, *error));
+}
+
+std::expected<std::string, int> tell_node(const Options& options, const std::string& path,
+                                          const std::string& order, const Retry& next_order) {
+  const auto address = Address::parse(options.node);
+  if (!address) return std::unexpected(usage_error(options, "--node: " + address.error().message));
+  return tell_one(options, *address, path, order, next_order);
 }
 
 int show_done(const Options& options, const Done& done, const std::string& words) {
@@ -271,6 +284,25 @@ std::expected<std::string, std::string> node_named(const std::string& status,
   return found->id;
 }
 
+std::expected<std::string, int> status_of_all(const Options& options) {
+  const std::string path = "/v1/status";
+  const auto asked = ask(options, path);
+  if (!asked) return std::unexpected(asked.error());
+  const auto doors = other_doors(asked->body);
+  // The answer is not a valid /v1/status document. Return it anyway: the caller will fail to parse
+  // it too, and report the error.
+  if (!doors) return asked->body;
+  std::vector<Address> addresses;
+  for (const auto& other : *doors) addresses.push_back(other.door);
+  auto answers =
+      fetch_all(with_advertised_nodes(options.access, options.node, asked->body), addresses, path);
+  std::vector<OtherAnswer> others;
+  for (std::size_t i = 0; i < doors->size(); ++i) {
+    others.push_back({(*doors)[i].id, std::move(answers[i])});
+  }
+  return merge_status(*asked, others).value_or(asked->body);
+}
+
 std::string answers_of(const Members& members, const std::string& path) {
   return merge_answers(named(members, fetch_all(members.access, members.doors, path)));
 }
@@ -304,6 +336,15 @@ Told tell(const Options& options, const Members& members, const std::string& pat
   wrong.message = names_in(members.status).added_to(wrong.message);
   complain(options, out.code, wrong);
   return out;
+}
+
+int cancel_work(const Options& options, const Members& members, const std::string& path,
+                const std::string& what, const std::string& work) {
+  const Told told = tell(options, members, path, R"({"action":"cancel"})", what);
+  if (told.code != exit_well) return told.code;
+  return show_done(
+      options, {.action = "cancel", .what = what, .count = told.sum},
+      told.sum > 0 ? "the " + work + " is being stopped" : "no " + work + " is in progress");
 }
 
 }  // namespace coterie::admin_tool

@@ -19,6 +19,10 @@ inline constexpr int exit_degraded = 1;
 inline constexpr int exit_usage = 2;
 inline constexpr int exit_unreachable = 5;
 
+/// The URL path of a short document with the cluster's id, number of replicas and buckets. It
+/// describes only one partition.
+inline constexpr const char* buckets_path = "/v1/ring?partition=0";
+
 /// The options that all commands share. Other options are declared beside the command that uses
 /// them.
 struct Options {
@@ -54,6 +58,8 @@ int not_understood(const Options& options, const std::string& why);
 /// Sends GET `path` to the node that --node names, and returns its answer. If that fails, prints
 /// the error and returns the exit code.
 [[nodiscard]] std::expected<Fetched, int> ask(const Options& options, const std::string& path);
+/// Like ask(), but returns the parsed document.
+[[nodiscard]] std::expected<Json, int> ask_json(const Options& options, const std::string& path);
 /// Sends a GET to the same node as ask(), but prints nothing and accepts any answer.
 [[nodiscard]] Result<Fetched> ask_quietly(const Options& options, const std::string& path);
 /// Returns " --node HOST:PORT" for the current node, or an empty string if it is the default node.
@@ -67,6 +73,11 @@ using Retry = std::function<std::optional<std::string>()>;
                                                        const std::string& path,
                                                        const std::string& order,
                                                        const Retry& next_order = {});
+/// Like tell_one(), for the node that --node names.
+[[nodiscard]] std::expected<std::string, int> tell_node(const Options& options,
+                                                        const std::string& path,
+                                                        const std::string& order,
+                                                        const Retry& next_order = {});
 /// What a command has done. With --json, show_done() prints it like this: {"format": 1, "action":
 /// "cancel", "shards": 4}, where `what` is "shards" and `count` is 4. Without --json, it prints
 /// only `words`.
@@ -99,6 +110,9 @@ struct Members {
 /// Like members_of(), but reads a /v1/status document, and prints nothing.
 [[nodiscard]] Result<Members> members_in_status(const Options& options, const std::string& status,
                                                 bool with_others = false);
+/// Queries all nodes and returns the JSON that `cluster-admin status --json` prints. If the node
+/// given with --node does not answer, prints the error and returns an exit code instead.
+[[nodiscard]] std::expected<std::string, int> status_of_all(const Options& options);
 /// Sends GET `path` to all members. Returns their answers, merged into one document by
 /// merge_answers().
 [[nodiscard]] std::string answers_of(const Members& members, const std::string& path);
@@ -113,6 +127,10 @@ struct Told {
 };
 [[nodiscard]] Told tell(const Options& options, const Members& members, const std::string& path,
                         const std::string& order, const std::string& what);
+/// Tells the members to stop their `work`, such as "scrub", and prints whether any was in progress.
+/// `what` is as for tell(). Returns the exit code.
+int cancel_work(const Options& options, const Members& members, const std::string& path,
+                const std::string& what, const std::string& work);
 /// Returns the id of a node. `text` is its name, its address or the beginning of its id. If several
 /// nodes have had this address, members are preferred, and then live nodes. If it is still unclear
 /// which node is meant, prints an error and returns the exit code.

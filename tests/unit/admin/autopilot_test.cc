@@ -4,7 +4,7 @@
 #include "node/ports/admin/api/documents.h"
 #include "node/ports/admin/metrics/metrics.h"
 #include "tests/unit/admin/served_routes.h"
-#include "tools/cluster_admin/commands/autopilot_command.h"
+#include "tools/cluster_admin/commands/changes.h"
 #include "tools/cluster_admin/doctor/examination.h"
 #include "tools/cluster_admin/views/autopilot_views.h"
 #include "tools/cluster_admin/views/status_merge.h"

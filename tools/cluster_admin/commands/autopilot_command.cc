@@ -1,5 +1,3 @@
-#include "tools/cluster_admin/commands/autopilot_command.h"
-
 #include <chrono>
 #include <cstdint>
 #include <string>
@@ -7,7 +5,6 @@
 #include <utility>
 
 #include "base/text/text.h"
-#include "base/wire/feature_bits.h"
 #include "tools/cli/time_text.h"
 #include "tools/cluster_admin/commands.h"
 #include "tools/cluster_admin/commands/changes.h"
@@ -106,9 +103,7 @@ int run_autopilot(const Options& options, const AutopilotOptions& own) {
     if (!asked) return asked.error();
     return show(options, asked->body, autopilot_view(for_people(options, asked->body), look));
   }
-  const auto door = Address::parse(options.node);
-  if (!door) return usage_error(options, "--node: " + door.error().message);
-  const auto answer = tell_one(options, *door, autopilot_path, order->dump());
+  const auto answer = tell_node(options, autopilot_path, order->dump());
   if (!answer) return answer.error();
   return show_with_notes(options, *answer, policy_view(for_people(options, *answer), look),
                          policy_notes(options, own, *answer));
@@ -135,21 +130,6 @@ void declare_autopilot(OptionList& list, AutopilotOptions& own) {
 }
 
 }  // namespace
-
-int check_autopilot_support(const Options& options) {
-  const auto members = ask(options, "/v1/members");
-  if (!members) return members.error();
-  const Json document = Json::parse(members->body);
-  for (const Json& node : document.at("nodes")) {
-    const Json features = node.value("features", Json(0));
-    if (node.at("self") != true || !features.is_number()) continue;
-    if ((features.get<std::uint64_t>() & wire::autopilot_feature) != 0) continue;
-    return complain(options, exit_degraded,
-                    "the node at " + options.node + " runs an older release, which has no " +
-                        "autopilot and cannot balance; upgrade all nodes first");
-  }
-  return exit_well;
-}
 
 Command autopilot_command() {
   return command_with<AutopilotOptions>(

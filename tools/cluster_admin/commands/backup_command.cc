@@ -121,11 +121,10 @@ Result<Json> export_accounts(const Members& members) {
 /// settings and the accounts.
 std::expected<Json, int> describe_cluster(const Options& options) {
   Json out = {{"began_ms", tool::wall_clock_ms()}, {"buckets", Json::array()}};
-  const auto asked = ask(options, buckets_path);
-  if (!asked) return std::unexpected(asked.error());
-  const Json ring = Json::parse(asked->body);
-  out["cluster"] = ring.at("cluster");
-  for (const auto& bucket : ring.at("buckets")) {
+  const auto ring = ask_json(options, buckets_path);
+  if (!ring) return std::unexpected(ring.error());
+  out["cluster"] = ring->at("cluster");
+  for (const auto& bucket : ring->at("buckets")) {
     if (!bucket.at("name").get<std::string>().starts_with(staging_prefix)) {
       out["buckets"].push_back(bucket);
     }

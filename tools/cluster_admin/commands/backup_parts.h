@@ -15,9 +15,6 @@
 /// code as its error, it has already printed the reason.
 namespace coterie::admin_tool {
 
-/// The URL path of a short document with the cluster's id, number of replicas and buckets.
-inline constexpr const char* buckets_path = "/v1/ring?partition=0";
-
 inline constexpr const char* restore_again =
     "No bucket was replaced. You can run the command again.";
 

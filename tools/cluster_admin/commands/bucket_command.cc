@@ -222,15 +222,12 @@ Result<void> add_max_rate(Json& order, const std::vector<std::string>& values) {
 
 /// Prints both rate limits of a bucket, because a limit that the user has not stated stays.
 void show_max_rate(const Options& options, const std::string& name) {
-  const auto asked = ask_quietly(options, "/v1/ring?partition=0");
+  const auto asked = ask_quietly(options, buckets_path);
   if (!asked) return;
   const auto read = [&name](const Json& ring) -> std::string {
-    for (const auto& bucket : ring.at("buckets")) {
-      const StatedRate rate = max_rate_of(bucket);
-      if (bucket.at("name") != name || !rate.sets_limit()) continue;
-      return "Its rate limit in the whole cluster is " + rate_words(rate) + ".\n";
-    }
-    return {};
+    const Json* bucket = entry_named(ring.at("buckets"), name);
+    if (bucket == nullptr || !max_rate_of(*bucket).sets_limit()) return {};
+    return "Its rate limit in the whole cluster is " + rate_words(max_rate_of(*bucket)) + ".\n";
   };
   std::fputs(read_document(asked->body, read).value_or("").c_str(), stdout);
 }
@@ -269,15 +266,13 @@ int write_bucket(const Options& options, const BucketOptions& own) {
 
 /// Returns a line of warning if the bucket may hold the Redis catalog, or else an empty text.
 std::string catalog_warning(const Options& options, const std::string& name) {
-  const auto asked = ask_quietly(options, "/v1/ring?partition=0");
+  const auto asked = ask_quietly(options, buckets_path);
   if (!asked) return {};
   const auto look = [&name](const Json& ring) -> std::string {
-    for (const auto& bucket : ring.at("buckets")) {
-      if (bucket.at("name") != name || bucket.value("redis_layout", Json()).is_null()) continue;
-      return "If this bucket holds the Redis catalog, all Redis databases lose their functions, "
-             "their stored scripts and the setting notify-keyspace-events.\n";
-    }
-    return {};
+    const Json* bucket = entry_named(ring.at("buckets"), name);
+    if (bucket == nullptr || bucket->value("redis_layout", Json()).is_null()) return {};
+    return "If this bucket holds the Redis catalog, all Redis databases lose their functions, "
+           "their stored scripts and the setting notify-keyspace-events.\n";
   };
   return read_document(asked->body, look).value_or("");
 }
@@ -323,9 +318,7 @@ int run_bucket(const Options& options, const BucketOptions& own) {
   }
   if (own.action == "delete") return delete_bucket(options, own);
   if (!is_list) return write_bucket(options, own);
-  // `partition=0` keeps the answer short: it describes only one partition, but still lists all
-  // buckets.
-  const auto asked = ask(options, "/v1/ring?partition=0");
+  const auto asked = ask(options, buckets_path);
   return asked ? show(options, with_sizes(options, asked->body), buckets_view) : asked.error();
 }
 

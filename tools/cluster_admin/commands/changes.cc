@@ -2,15 +2,28 @@
 
 #include <cstdio>
 
+#include "base/wire/feature_bits.h"
 #include "tools/cluster_admin/views/json.h"
 
 namespace coterie::admin_tool {
 
+int check_autopilot_support(const Options& options) {
+  const auto document = ask_json(options, "/v1/members");
+  if (!document) return document.error();
+  for (const Json& node : document->at("nodes")) {
+    const Json features = node.value("features", Json(0));
+    if (node.at("self") != true || !features.is_number()) continue;
+    if ((features.get<std::uint64_t>() & wire::autopilot_feature) != 0) continue;
+    return complain(options, exit_degraded,
+                    "the node at " + options.node + " runs an older release, which has no " +
+                        "autopilot and cannot balance; upgrade all nodes first");
+  }
+  return exit_well;
+}
+
 std::expected<std::string, int> tell_changes(const Options& options, const std::string& order,
                                              const Retry& next_order) {
-  const auto door = Address::parse(options.node);
-  if (!door) return std::unexpected(usage_error(options, "--node: " + door.error().message));
-  return tell_one(options, *door, changes_path, order, next_order);
+  return tell_node(options, changes_path, order, next_order);
 }
 
 PlanLook look_of(const Options& options) {

@@ -13,6 +13,10 @@ namespace coterie::admin_tool {
 /// The admin endpoint that returns the staged changes, their plan, and the changes in progress.
 inline constexpr const char* changes_path = "/v1/changes";
 
+/// Returns exit_well if the node that --node names knows the autopilot and balancing. Otherwise
+/// prints an error, and returns the exit code.
+[[nodiscard]] int check_autopilot_support(const Options& options);
+
 /// Sends an order, which is a JSON object, to the node that --node names. Returns the node's
 /// /v1/changes document after the order. If the order fails, prints the error and returns the exit
 /// code.

@@ -136,13 +136,7 @@ int run_compact(const Options& options, const CompactOptions& own) {
   }
   const auto members = asked_members(options, own.target);
   if (!members) return members.error();
-  if (own.is_cancel) {
-    const auto told = tell(options, *members, compact_path, R"({"action":"cancel"})", "shards");
-    if (told.code != exit_well) return told.code;
-    return show_done(
-        options, {.action = "cancel", .what = "shards", .count = told.sum},
-        told.sum > 0 ? "the compaction is being stopped" : "no compaction is in progress");
-  }
+  if (own.is_cancel) return cancel_work(options, *members, compact_path, "shards", "compaction");
   Json all = {{"format", 1}, {"nodes", Json::array()}, {"silent", Json::array()}};
   for (std::size_t i = 0; i < members->ids.size(); ++i) {
     const Members one{.status = {},

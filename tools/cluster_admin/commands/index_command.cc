@@ -8,7 +8,6 @@
 
 #include "ring/index.h"
 #include "tools/cluster_admin/commands.h"
-#include "tools/cluster_admin/commands/backup_parts.h"
 #include "tools/cluster_admin/commands/bucket_command.h"
 #include "tools/cluster_admin/commands/waiting.h"
 #include "tools/cluster_admin/views/json.h"
@@ -97,11 +96,9 @@ int list_indexes(const Options& options, const std::string& bucket) {
   const auto asked = ask(options, indexes_path);
   if (!asked) return asked.error();
   if (bucket.empty()) return show(options, asked->body, indexes_view);
-  const auto ring = ask(options, buckets_path);
-  if (!ring) return ring.error();
-  const Json known = Json::parse(ring->body);
-  for (const auto& each : known.at("buckets")) {
-    if (each.at("name") != bucket) continue;
+  const auto known = ask_json(options, buckets_path);
+  if (!known) return known.error();
+  if (entry_named(known->at("buckets"), bucket) != nullptr) {
     return show(options, only_indexes_of(bucket, asked->body).dump(2) + "\n", indexes_view);
   }
   return complain(
@@ -111,9 +108,7 @@ int list_indexes(const Options& options, const std::string& bucket) {
 
 /// Sends an order, and waits until the live nodes know its result.
 std::expected<std::string, int> tell_indexes(const Options& options, const Json& order) {
-  const auto address = Address::parse(options.node);
-  if (!address) return std::unexpected(usage_error(options, "--node: " + address.error().message));
-  auto answer = tell_one(options, *address, indexes_path, order.dump());
+  auto answer = tell_node(options, indexes_path, order.dump());
   if (answer) wait_for_others(options);
   return answer;
 }
@@ -138,24 +133,19 @@ std::expected<Json, int> wait_for_index(const Options& options, const IndexOptio
 /// Asks for a confirmation if the entries of the new index count for a size limit.
 int confirm_growth(const Options& options, const IndexOptions& own) {
   if (own.is_sure || own.is_unique || own.is_full_text) return exit_well;
-  const auto ring = ask(options, buckets_path);
-  if (!ring) return ring.error();
-  const Json known = Json::parse(ring->body);
-  for (const auto& each : known.at("buckets")) {
-    if (each.at("name") != own.bucket || each.value("max_bytes", Json(0)) == 0) continue;
-    if (each.at("kind") == "linearizable") break;  // the node refuses the index
-    // If the index exists, the node refuses the command or only adds --plain-terms. So do not ask.
-    const auto is_namesake = [&own](const Json& index) { return index.at("name") == own.name; };
-    const Json indexes = each.value("indexes", Json::array());
-    if (std::any_of(indexes.begin(), indexes.end(), is_namesake)) break;
-    const std::string warning = "the entries of an index count for the size limit of the bucket " +
-                                own.bucket + ", which may then " +
-                                (each.at("evict") == "none" ? "refuse writes" : "evict records") +
-                                ".\n";
-    return confirm_by_name(
-        options, {.warning = warning, .verb = "create", .thing = "index", .name = own.name});
-  }
-  return exit_well;
+  const auto known = ask_json(options, buckets_path);
+  if (!known) return known.error();
+  const Json* bucket = entry_named(known->at("buckets"), own.bucket);
+  if (bucket == nullptr || bucket->value("max_bytes", Json(0)) == 0) return exit_well;
+  // Do not ask if the node refuses the command, or only adds --plain-terms to an existing index.
+  if (bucket->at("kind") == "linearizable" || has_index(*known, own.bucket, own.name))
+    return exit_well;
+  const std::string warning = "the entries of an index count for the size limit of the bucket " +
+                              own.bucket + ", which may then " +
+                              (bucket->at("evict") == "none" ? "refuse writes" : "evict records") +
+                              ".\n";
+  return confirm_by_name(
+      options, {.warning = warning, .verb = "create", .thing = "index", .name = own.name});
 }
 
 int run_index_create(const Options& options, const IndexOptions& own) {
@@ -277,6 +267,15 @@ Result<Rendered> indexes_view(const std::string& document, bool use_color) {
     return Rendered{.text = table.text(use_color) + advice + silent_index_members(all),
                     .is_well = advice.empty()};
   });
+}
+
+Json indexes_in(const Json& ring, const std::string& bucket) {
+  const Json* found = entry_named(ring.at("buckets"), bucket);
+  return found == nullptr ? Json::array() : found->value("indexes", Json::array());
+}
+
+bool has_index(const Json& ring, const std::string& bucket, const std::string& name) {
+  return entry_named(indexes_in(ring, bucket), name) != nullptr;
 }
 
 std::expected<std::string, int> send_index_drop(const Options& options, const std::string& bucket,

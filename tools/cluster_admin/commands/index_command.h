@@ -9,11 +9,17 @@
 /// The parts of the command `index` that tests and `restore` use.
 namespace coterie::admin_tool {
 
-/// Formats a /v1/indexes document. The result is not well if an index is blocked. Errors: corrupt.
+/// Formats a /v1/indexes document. Rendered::is_well is false if an index is blocked. Error:
+/// `corrupt` if the document is malformed.
 [[nodiscard]] Result<Rendered> indexes_view(const std::string& document, bool use_color);
 
-/// Drops an index without a question. Returns the node's answer, or the exit code of an error that
-/// it has printed.
+/// Returns the JSON list of a bucket's indexes in a /v1/ring document. The list is empty if the
+/// bucket does not exist.
+[[nodiscard]] Json indexes_in(const Json& ring, const std::string& bucket);
+[[nodiscard]] bool has_index(const Json& ring, const std::string& bucket, const std::string& name);
+
+/// Drops an index, and does not ask the user to confirm. Returns the node's answer. On failure,
+/// prints the error and returns the exit code.
 [[nodiscard]] std::expected<std::string, int> send_index_drop(const Options& options,
                                                               const std::string& bucket,
                                                               const std::string& name);

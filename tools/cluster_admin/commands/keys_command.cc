@@ -42,7 +42,7 @@ Result<Rendered> keys_view(const std::string& text, bool use_color) {
 /// `what` describes the step in that message.
 std::expected<Json, int> rotation_step(const Options& options, const Json& order,
                                        const char* what) {
-  const auto answer = tell_one(options, *Address::parse(options.node), "/v1/keys", order.dump());
+  const auto answer = tell_node(options, "/v1/keys", order.dump());
   if (!answer) {
     std::fprintf(stderr, "The rotation did not finish. It is safe to run it again.\n");
     return std::unexpected(answer.error());

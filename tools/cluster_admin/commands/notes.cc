@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "base/text/byte_sizes.h"
-#include "tools/cluster_admin/commands/backup_parts.h"
 #include "tools/cluster_admin/commands/changes.h"
 #include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/name_views.h"

@@ -104,8 +104,7 @@ bool has_bad_disk_in(const std::string& status, const std::string& node) {
 
 Result<std::string> removal_text(const std::string& status, const std::string& ring,
                                  const std::string& node) {
-  try {
-    const Json seen = Json::parse(status);
+  return read_document(status, [&](const Json& seen) {
     const Json document = Json::parse(ring);
     std::set<std::string> alive;
     std::string zone;
@@ -145,9 +144,7 @@ Result<std::string> removal_text(const std::string& status, const std::string& r
     return out +
            "Never start the node again with its data directory: the others would refuse it.\n"
            "If the node may come back, wait for it instead.\n";
-  } catch (const Json::exception& error) {
-    return fail(ErrorCode::corrupt, error.what());
-  }
+  });
 }
 
 int confirm_removal(const Options& options, const std::string& node, bool is_sure) {

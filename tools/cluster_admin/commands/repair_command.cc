@@ -81,13 +81,8 @@ int accept_loss(const Options& options, const Members& members, const RepairOpti
 int compare_now(const Options& options, const CompareOptions& own) {
   const auto members = members_of(options);
   if (!members) return members.error();
-  if (own.is_cancel) {
-    const auto told = tell(options, *members, "/v1/repair", R"({"action":"cancel"})", "partitions");
-    if (told.code != exit_well) return told.code;
-    return show_done(
-        options, {.action = "cancel", .what = "partitions", .count = told.sum},
-        told.sum > 0 ? "the comparison is being stopped" : "no comparison is in progress");
-  }
+  if (own.is_cancel)
+    return cancel_work(options, *members, "/v1/repair", "partitions", "comparison");
   const auto order = order_of(options, *members, own, options.command);
   if (!order) return order.error();
   const auto told = tell(options, *members, "/v1/repair", order->dump(), "partitions");

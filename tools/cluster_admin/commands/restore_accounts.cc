@@ -10,11 +10,10 @@ namespace {
 
 /// Returns the names of the cluster's users, or an exit code on failure.
 std::expected<std::set<std::string>, int> present_users(const Options& options) {
-  const auto asked = ask(options, "/v1/users");
-  if (!asked) return std::unexpected(asked.error());
-  const Json document = Json::parse(asked->body);
+  const auto document = ask_json(options, "/v1/users");
+  if (!document) return std::unexpected(document.error());
   std::set<std::string> out;
-  for (const auto& user : document.at("users")) out.insert(user.at("name").get<std::string>());
+  for (const auto& user : document->at("users")) out.insert(user.at("name").get<std::string>());
   return out;
 }
 
@@ -43,16 +42,15 @@ std::string AccountRestore::import_order(const std::string& part, bool is_dry_ru
 
 std::expected<std::vector<std::string>, int> AccountRestore::preview() {
   if (parts_.empty()) return {};
-  const auto asked = ask(options_, "/v1/whoami");
-  if (!asked) return std::unexpected(asked.error());
-  const Json self = Json::parse(asked->body);
-  if (self.at("mode") == "off") {
+  const auto self = ask_json(options_, "/v1/whoami");
+  if (!self) return std::unexpected(self.error());
+  if (self->at("mode") == "off") {
     parts_.clear();
     return std::vector<std::string>{
         "the backup's accounts are left out, because accounts.mode is \"off\". So are their "
         "access keys"};
   }
-  if (!self.at("user").is_null() && self.at("may_administer") == true) return ask_what_changes();
+  if (!self->at("user").is_null() && self->at("may_administer") == true) return ask_what_changes();
   return std::unexpected(
       complain(options_, exit_degraded,
                "only an administrator may restore the backup's accounts\n"
@@ -60,7 +58,6 @@ std::expected<std::vector<std::string>, int> AccountRestore::preview() {
 }
 
 std::expected<std::vector<std::string>, int> AccountRestore::ask_what_changes() const {
-  const Address node = *Address::parse(options_.node);
   const auto users = ask(options_, "/v1/users");
   if (!users) return std::unexpected(users.error());
   // The nodes that lack this field also lack the dry run of an import.
@@ -72,7 +69,7 @@ std::expected<std::vector<std::string>, int> AccountRestore::ask_what_changes() 
   std::vector<std::string> out;
   std::string names;
   for (const std::string& part : parts_) {
-    const auto answer = tell_one(options_, node, "/v1/users", import_order(part, true));
+    const auto answer = tell_node(options_, "/v1/users", import_order(part, true));
     if (!answer) return std::unexpected(answer.error());
     const Json document = Json::parse(*answer);
     for (const Json& name : document.at("new_users")) names += " " + name.get<std::string>();
@@ -111,8 +108,7 @@ int AccountRestore::import_parts() {
   std::string ids;
   bool can_add_keys = false;
   for (const std::string& part : parts_) {
-    const auto answer =
-        tell_one(options_, *Address::parse(options_.node), "/v1/users", import_order(part, false));
+    const auto answer = tell_node(options_, "/v1/users", import_order(part, false));
     if (!answer) {
       complain(options_, exit_well, restore_again);
       return answer.error();

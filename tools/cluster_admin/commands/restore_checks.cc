@@ -16,11 +16,10 @@ namespace {
 
 /// Returns the names of the staging buckets, with the oldest first.
 std::expected<std::vector<std::string>, int> staging_buckets(const Options& options) {
-  const auto asked = ask(options, buckets_path);
-  if (!asked) return std::unexpected(asked.error());
-  const Json ring = Json::parse(asked->body);
+  const auto ring = ask_json(options, buckets_path);
+  if (!ring) return std::unexpected(ring.error());
   std::vector<std::string> names;
-  for (const auto& bucket : ring.at("buckets")) {
+  for (const auto& bucket : ring->at("buckets")) {
     auto name = bucket.at("name").get<std::string>();
     if (name.starts_with(staging_prefix)) names.push_back(std::move(name));
   }
@@ -59,11 +58,10 @@ std::string lines_of(const std::vector<backup::ProtectionChange>& changes) {
 }  // namespace
 
 int check_members_have(const Options& options, std::uint64_t feature, const std::string& need) {
-  const auto asked = ask(options, "/v1/members");
-  if (!asked) return asked.error();
-  const Json members = Json::parse(asked->body);
+  const auto members = ask_json(options, "/v1/members");
+  if (!members) return members.error();
   std::string old;
-  for (const auto& node : members.at("nodes")) {
+  for (const auto& node : members->at("nodes")) {
     // An old node does not show the features of any member.
     const Json features = node.value("features", node.at("self") == true ? Json(0) : Json());
     if (features.is_null() || (node.at("member") != true && node.at("self") != true)) continue;
@@ -134,11 +132,10 @@ int RestoreChecks::delete_own_staging(const Options& options) const {
 int RestoreChecks::compare_files(FileStore ids, const backup::S3Names& only) {
   ids_ = ids;
   only_ = only;
-  const auto asked = ask(options_, "/v1/status");
-  if (!asked) return asked.error();
-  const Json status = Json::parse(asked->body);
-  now_ms_ = cautious_time_ms(status);
-  is_same_cluster_ = status.at("cluster").at("id") ==
+  const auto status = ask_json(options_, "/v1/status");
+  if (!status) return status.error();
+  now_ms_ = cautious_time_ms(*status);
+  is_same_cluster_ = status->at("cluster").at("id") ==
                      Json::parse(chain_.summary.description).at("cluster").at("id");
   auto cluster = connect_client(options_);
   if (!cluster) return cluster.error();

@@ -35,7 +35,7 @@ class RestoreChecks {
       : options_(options), consent_(consent), chain_(chain) {}
 
   [[nodiscard]] std::uint64_t run() const { return run_; }
-  /// Returns how the names of this run's staging buckets begin, behind staging_prefix.
+  /// Returns the text that follows staging_prefix in the name of each staging bucket of this run.
   [[nodiscard]] std::string staging_name() const { return to_hex(run_) + "-"; }
 
   /// Refuses if another restore has staging buckets, and may still run.

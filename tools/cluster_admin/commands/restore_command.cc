@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <cstdio>
+#include <map>
 #include <ranges>
 #include <utility>
 
@@ -276,16 +277,15 @@ class RestoreSteps {
   /// Notes the settings of the present buckets that decide how safe their data is, and that differ
   /// in the backup.
   int compare_settings() {
-    const auto asked = ask(options_, buckets_path);
-    if (!asked) return asked.error();
-    const Json ring = Json::parse(asked->body);
+    const auto ring = ask_json(options_, buckets_path);
+    if (!ring) return ring.error();
     bool has_number = false;
-    for (const auto& present : ring.at("buckets")) {
+    for (const auto& present : ring->at("buckets")) {
       const auto name = std::ranges::find(names_, present.at("name").get<std::string>());
       if (name == names_.end()) continue;
       const auto index = static_cast<std::size_t>(name - names_.begin());
       Json restored = buckets_[index];
-      restored.update(staging_order(index, ring.at("cluster").at("replicas")));
+      restored.update(staging_order(index, ring->at("cluster").at("replicas")));
       for (const char* setting : {"kind", "r", "w", "sloppy", "durability", "resolver",
                                   "time_to_live_s", "max_bytes", "evict", "redis_layout"}) {
         if (!present.contains(setting) || !restored.contains(setting)) continue;
@@ -300,9 +300,9 @@ class RestoreSteps {
       }
       has_number |= note_database(*name, present, restored);
     }
-    for (std::size_t i = 0; i < names_.size() && knows_setting(ring, "indexes"); ++i) {
-      const RestoredIndexes indexes = restored_indexes(restored_bucket(i, ring), asked->body);
-      for (const std::string& change : indexes.changes) checks_.note(change);
+    for (std::size_t i = 0; i < names_.size() && knows_setting(*ring, "indexes"); ++i) {
+      for (const std::string& change : index_changes(restored_bucket(i, *ring), *ring))
+        checks_.note(change);
     }
     if (copies_database_ && !has_number) {
       checks_.note("the bucket " + own_.new_name +
@@ -346,11 +346,10 @@ class RestoreSteps {
   /// warning comes before the slow steps, so that the user can still cancel.
   int warn_of_locks() {
     if (!own_.replaces) return exit_well;
-    const auto asked = ask(options_, buckets_path);
-    if (!asked) return asked.error();
-    const Json ring = Json::parse(asked->body);
+    const auto ring = ask_json(options_, buckets_path);
+    if (!ring) return ring.error();
     std::string names;
-    for (const auto& bucket : ring.at("buckets")) {
+    for (const auto& bucket : ring->at("buckets")) {
       const auto name = bucket.at("name").get<std::string>();
       const bool is_replaced = std::ranges::count(names_, name) != 0;
       const bool may_have_locks =
@@ -391,22 +390,21 @@ class RestoreSteps {
   int delete_leftovers() { return checks_.delete_leftovers(); }
 
   int stage() {
-    const auto asked = ask(options_, buckets_path);
-    if (!asked) return asked.error();
-    const Json ring = Json::parse(asked->body);
+    const auto ring = ask_json(options_, buckets_path);
+    if (!ring) return ring.error();
     for (std::size_t i = 0; i < buckets_.size(); ++i) {
-      Json order = staging_order(i, ring.at("cluster").at("replicas"));
+      Json order = staging_order(i, ring->at("cluster").at("replicas"));
       // Older nodes refuse these settings, and older backups lack them. Nodes then find the layout
       // from the restored keys.
       for (const char* setting :
            {"redis_database", "redis_layout", "compression", "feed_s", "max_bytes", "evict",
             "max_requests_per_second", "max_bytes_per_second"}) {
-        if (knows_setting(ring, setting)) order[setting] = buckets_[i].value(setting, Json());
+        if (knows_setting(*ring, setting)) order[setting] = buckets_[i].value(setting, Json());
       }
-      const RestoredIndexes indexes = restored_indexes(restored_bucket(i, ring), asked->body);
-      if (!indexes.all.empty() && knows_setting(ring, "indexes")) {
-        order["indexes"] = indexes.definitions;
-        for (const RestoredIndex& each : indexes.all) staged_indexes_.emplace_back(i, each);
+      Json indexes = indexes_after_restore(restored_bucket(i, *ring), *ring);
+      if (!indexes.empty() && knows_setting(*ring, "indexes")) {
+        order["indexes"] = indexes.dump();
+        staged_indexes_[i] = std::move(indexes);
       }
       if (const int code = give_order(order); code != exit_well) return code;
     }
@@ -418,31 +416,33 @@ class RestoreSteps {
   /// If that index had --plain-terms, stops the restore instead.
   int follow_dropped_indexes() {
     if (staged_indexes_.empty()) return exit_well;
-    const auto asked = ask(options_, buckets_path);
-    if (!asked) return asked.error();
-    const Json ring = Json::parse(asked->body);
-    for (const auto& [at, staged] : staged_indexes_) {
-      const auto wanted = restored_indexes(restored_bucket(at, ring), asked->body).all;
-      const auto now = std::ranges::find(wanted, staged.name, &RestoredIndex::name);
-      const bool is_wanted = now != wanted.end() && now->entries == staged.entries;
-      if (staged.has_plain_terms && !(is_wanted && now->has_plain_terms)) {
-        return complain(options_, exit_degraded,
-                        "the index " + staged.words + " was dropped during the restore of " +
-                            names_[at] + ", which would bring it back.\n" + restore_again);
+    const auto ring = ask_json(options_, buckets_path);
+    if (!ring) return ring.error();
+    for (const auto& [at, indexes] : staged_indexes_) {
+      const Json wanted = indexes_after_restore(restored_bucket(at, *ring), *ring);
+      for (const Json& staged : indexes) {
+        const std::string name = staged.at("name");
+        const Json* now = entry_named(wanted, name);
+        const bool is_wanted = now != nullptr && has_same_entries(*now, staged);
+        if (staged.at("terms") == "shown" && !(is_wanted && now->at("terms") == "shown")) {
+          return complain(options_, exit_degraded,
+                          "the index " + index_words(staged) +
+                              " was dropped during the restore of " + names_[at] +
+                              ", which would bring it back.\n" + restore_again);
+        }
+        // The staging bucket has no indexes if a member is too old to support them.
+        if (is_wanted || !has_index(*ring, staging_name(at), name)) continue;
+        const auto dropped = send_index_drop(options_, staging_name(at), name);
+        if (!dropped) return dropped.error();
       }
-      // The staging bucket has no indexes if a member is too old to support them.
-      if (is_wanted || !has_index(asked->body, staging_name(at), staged.name)) continue;
-      const auto dropped = send_index_drop(options_, staging_name(at), staged.name);
-      if (!dropped) return dropped.error();
     }
     return exit_well;
   }
 
   int warn_of_high_revisions() {
-    const auto asked = ask(options_, buckets_path);
-    if (!asked) return asked.error();
-    const Json ring = Json::parse(asked->body);
-    for (const auto& bucket : ring.at("buckets")) {
+    const auto ring = ask_json(options_, buckets_path);
+    if (!ring) return ring.error();
+    for (const auto& bucket : ring->at("buckets")) {
       if (!bucket.at("name").get<std::string>().starts_with(staging_prefix)) continue;
       if (bucket.at("revision_base").get<std::uint64_t>() < (1ULL << 53)) continue;
       return complain(
@@ -454,11 +454,11 @@ class RestoreSteps {
   }
 
   int warn_of_lost_settings() {
-    const auto asked = ask(options_, buckets_path);
-    if (!asked) return asked.error();
-    const Json ring = Json::parse(asked->body);
+    const auto ring = ask_json(options_, buckets_path);
+    if (!ring) return ring.error();
     for (std::size_t i = 0; i < buckets_.size(); ++i) {
-      const std::string staged = staging_name(i);
+      const Json* staged = entry_named(ring->at("buckets"), staging_name(i));
+      if (staged == nullptr) continue;
       const std::string compression = buckets_[i].value("compression", "none");
       const int feed = buckets_[i].value("feed_s", 0);
       const auto max_bytes = buckets_[i].value("max_bytes", std::uint64_t{0});
@@ -467,26 +467,23 @@ class RestoreSteps {
         text.append(". After their upgrade, run: cluster-admin bucket set ").append(names_[i]);
         complain(options_, exit_well, text + option);
       };
-      for (const auto& bucket : ring.at("buckets")) {
-        if (bucket.at("name") != staged) continue;
-        if (bucket.value("compression", "none") != compression) {
-          warn("compression", " --compression " + compression);
-        }
-        if (bucket.value("feed_s", 0) != feed) warn("feeds", " --feed " + std::to_string(feed));
-        if (bucket.value("max_bytes", std::uint64_t{0}) != max_bytes) {
-          warn("size limits", " --max-size " + std::to_string(max_bytes) + " --evict " +
-                                  buckets_[i].value("evict", "none"));
-        }
-        if (const StatedRate rate = max_rate_of(buckets_[i]); max_rate_of(bucket) != rate) {
-          warn("rate limits", " --max-rate " + rate_text(rate));
-        }
-        const Json indexes = buckets_[i].value("indexes", Json::array());
-        if (bucket.value("indexes", Json::array()).size() < indexes.size()) {
-          complain(options_, exit_well,
-                   "not all members know indexes. After their upgrade, run `cluster-admin index "
-                   "create` for these indexes of the bucket " +
-                       names_[i] + ": " + indexes.dump());
-        }
+      if (staged->value("compression", "none") != compression) {
+        warn("compression", " --compression " + compression);
+      }
+      if (staged->value("feed_s", 0) != feed) warn("feeds", " --feed " + std::to_string(feed));
+      if (staged->value("max_bytes", std::uint64_t{0}) != max_bytes) {
+        warn("size limits", " --max-size " + std::to_string(max_bytes) + " --evict " +
+                                buckets_[i].value("evict", "none"));
+      }
+      if (const StatedRate rate = max_rate_of(buckets_[i]); max_rate_of(*staged) != rate) {
+        warn("rate limits", " --max-rate " + rate_text(rate));
+      }
+      const Json indexes = buckets_[i].value("indexes", Json::array());
+      if (staged->value("indexes", Json::array()).size() < indexes.size()) {
+        complain(options_, exit_well,
+                 "not all members know indexes. After their upgrade, run `cluster-admin index "
+                 "create` for these indexes of the bucket " +
+                     names_[i] + ": " + indexes.dump());
       }
     }
     return exit_well;
@@ -498,7 +495,7 @@ class RestoreSteps {
 
   [[nodiscard]] RestoredBucket restored_bucket(std::size_t index, const Json& ring) const {
     return {
-        .saved = buckets_[index].dump(),
+        .saved = buckets_[index],
         .name = names_[index],
         .is_of_this_cluster = ring.at("cluster").at("id") == description_.at("cluster").at("id")};
   }
@@ -584,8 +581,8 @@ class RestoreSteps {
   std::vector<Json> buckets_;
   bool copies_database_ = false;    // true if --as gives a Redis database a new name
   std::vector<std::string> names_;  // the final name of each bucket in buckets_
-  /// The staged indexes, each with its bucket's place in buckets_.
-  std::vector<std::pair<std::size_t, RestoredIndex>> staged_indexes_;
+  /// The indexes of each staging bucket that has some, by the bucket's place in buckets_.
+  std::map<std::size_t, Json> staged_indexes_;
   std::uint64_t records_ = 0;
 };
 

@@ -4,30 +4,17 @@
 
 #include "base/index_limits.h"
 #include "ring/index.h"
-#include "tools/cluster_admin/commands/backup_parts.h"
+#include "tools/cluster_admin/commands/index_command.h"
 #include "tools/cluster_admin/views/json.h"
 
 namespace coterie::admin_tool {
 namespace {
 
-Json indexes_in(const Json& ring, const std::string& bucket_name) {
-  for (const auto& bucket : ring.at("buckets")) {
-    if (bucket.at("name") == bucket_name) return bucket.value("indexes", Json::array());
-  }
-  return Json::array();
-}
-
-/// Returns the element of `list` that has the same name as `wanted`, or null.
-const Json* namesake_in(const Json& list, const Json& wanted) {
-  for (const Json& each : list) {
-    if (each.at("name") == wanted.at("name")) return &each;
-  }
-  return nullptr;
-}
-
 bool is_hashed(const Json* index) {
   return index != nullptr && index->at("terms") == "hashed";
 }
+
+}  // namespace
 
 std::string index_words(const Json& index) {
   std::string fields;
@@ -41,17 +28,17 @@ std::string index_words(const Json& index) {
 }
 
 Json indexes_after_restore(const RestoredBucket& bucket, const Json& ring) {
-  const Json in_backup = Json::parse(bucket.saved);
   const Json present = indexes_in(ring, bucket.name);
   // With --as, the bucket from which the backup was made has another name.
-  const Json under_old_name = indexes_in(ring, in_backup.at("name"));
+  const Json under_old_name = indexes_in(ring, bucket.saved.at("name"));
   const Json& original = bucket.is_of_this_cluster ? under_old_name : present;
-  Json out = in_backup.value("indexes", Json::array());
+  Json out = bucket.saved.value("indexes", Json::array());
   for (Json& saved : out) {
     // A restore must not make terms readable that the operator has hidden or dropped since.
-    const Json* now = namesake_in(original, saved);
-    const Json* replaced = namesake_in(present, saved);
-    if (is_hashed(namesake_in(under_old_name, saved)) || is_hashed(replaced)) {
+    const std::string name = saved.at("name");
+    const Json* now = entry_named(original, name);
+    const Json* replaced = entry_named(present, name);
+    if (is_hashed(entry_named(under_old_name, name)) || is_hashed(replaced)) {
       saved["terms"] = "hashed";
     } else if (replaced != nullptr && replaced->at("terms") == "shown" &&
                replaced->at("fields") == saved["fields"]) {
@@ -62,42 +49,32 @@ Json indexes_after_restore(const RestoredBucket& bucket, const Json& ring) {
       saved["terms"] = "plain";
     }
   }
-  if (in_backup.value("kind", "") == "linearizable") return out;
+  if (bucket.saved.value("kind", "") == "linearizable") return out;
   for (const Json& each : present) {
-    if (out.size() < limits::indexes_a_bucket && namesake_in(out, each) == nullptr) {
+    if (out.size() < limits::indexes_a_bucket && entry_named(out, each.at("name")) == nullptr) {
       out.push_back(each);
     }
   }
   return out;
 }
 
-}  // namespace
-
-RestoredIndexes restored_indexes(const RestoredBucket& bucket, const std::string& ring) {
-  RestoredIndexes out;
+std::vector<std::string> index_changes(const RestoredBucket& bucket, const Json& ring) {
+  std::vector<std::string> out;
   const auto note_others = [&](const Json& some, const Json& known, const char* verb) {
     for (const Json& each : some) {
       if (std::find(known.begin(), known.end(), each) != known.end()) continue;
-      out.changes.push_back("the bucket " + bucket.name + verb + index_words(each));
+      out.push_back("the bucket " + bucket.name + verb + index_words(each));
     }
   };
-  const Json document = Json::parse(ring);
-  const Json present = indexes_in(document, bucket.name);
-  const Json restored = indexes_after_restore(bucket, document);
-  if (!restored.empty()) out.definitions = restored.dump();
-  for (const Json& each : restored) {
-    out.all.push_back({.name = each.at("name").get<std::string>(),
-                       .entries = each.at("fields").dump() + (is_hashed(&each) ? " hashed" : ""),
-                       .words = index_words(each),
-                       .has_plain_terms = each.at("terms") == "shown"});
-  }
+  const Json present = indexes_in(ring, bucket.name);
+  const Json restored = indexes_after_restore(bucket, ring);
   note_others(present, restored, " loses the index ");
   note_others(restored, present, " gets the index ");
   return out;
 }
 
-bool has_index(const std::string& ring, const std::string& bucket, const std::string& name) {
-  return namesake_in(indexes_in(Json::parse(ring), bucket), Json{{"name", name}}) != nullptr;
+bool has_same_entries(const Json& index, const Json& other) {
+  return index.at("fields") == other.at("fields") && is_hashed(&index) == is_hashed(&other);
 }
 
 void warn_of_lost_indexes(const Options& options, const std::string& before,

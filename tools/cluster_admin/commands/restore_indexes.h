@@ -9,32 +9,22 @@
 namespace coterie::admin_tool {
 
 struct RestoredBucket {
-  std::string saved;  ///< the bucket in the backup's description, as JSON
+  const Json& saved;  ///< the bucket in the backup's description
   std::string name;   ///< its name after the restore
   bool is_of_this_cluster = false;
 };
 
-struct RestoredIndex {
-  std::string name;
-  std::string entries;  ///< equal for two indexes with this name if they have the same entries
-  std::string words;    ///< describes the index for the user
-  bool has_plain_terms = false;
-};
+/// Returns a JSON list: the indexes of the backup, and then the other ones of the replaced bucket.
+/// `ring` is the cluster's /v1/ring document.
+[[nodiscard]] Json indexes_after_restore(const RestoredBucket& bucket, const Json& ring);
+/// Returns a sentence for each index that the restore adds or removes.
+[[nodiscard]] std::vector<std::string> index_changes(const RestoredBucket& bucket,
+                                                     const Json& ring);
 
-struct RestoredIndexes {
-  /// A JSON list: the indexes of the backup, and then the other ones of the replaced bucket. The
-  /// text is empty if there are none.
-  std::string definitions;
-  std::vector<std::string> changes;  ///< a sentence for each index that is added or removed
-  std::vector<RestoredIndex> all;
-};
-
-/// `ring` is the cluster's document /v1/ring.
-[[nodiscard]] RestoredIndexes restored_indexes(const RestoredBucket& bucket,
-                                               const std::string& ring);
-
-[[nodiscard]] bool has_index(const std::string& ring, const std::string& bucket,
-                             const std::string& name);
+/// Describes an index for the user.
+[[nodiscard]] std::string index_words(const Json& index);
+/// Returns true if two indexes have the same fields, and either both or neither hash their terms.
+[[nodiscard]] bool has_same_entries(const Json& index, const Json& other);
 
 /// Prints a warning for each index that one of these buckets has in the document `before`, and no
 /// longer has. An index is lost if it does not fit the restored bucket, or if the backup has

@@ -83,12 +83,7 @@ int run_scrub(const Options& options, const ScrubOptions& own) {
   const auto members = asked_members(options, own.target);
   if (!members) return members.error();
   if (own.is_status) return show(options, answers_of(*members, "/v1/scrub"), scrub_view);
-  if (own.is_cancel) {
-    const auto told = tell(options, *members, "/v1/scrub", R"({"action":"cancel"})", "shards");
-    if (told.code != exit_well) return told.code;
-    return show_done(options, {.action = "cancel", .what = "shards", .count = told.sum},
-                     told.sum > 0 ? "the scrub is being stopped" : "no scrub is in progress");
-  }
+  if (own.is_cancel) return cancel_work(options, *members, "/v1/scrub", "shards", "scrub");
   const auto told = tell(options, *members, "/v1/scrub", R"({"action":"scrub"})", "shards");
   if (told.code != exit_well) return told.code;
   const auto merged = wait_for_end(

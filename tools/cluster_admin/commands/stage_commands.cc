@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "tools/cluster_admin/commands.h"
-#include "tools/cluster_admin/commands/autopilot_command.h"
 #include "tools/cluster_admin/commands/changes.h"
 #include "tools/cluster_admin/commands/notes.h"
 #include "tools/cluster_admin/commands/removal.h"
@@ -93,98 +92,68 @@ int show_staged(const Options& options, const std::string& document, const Resul
   return show_with_notes(options, document, view, notes);
 }
 
-struct Next {
-  bool is_committed = false;  ///< true to commit the change right after staging it
-  bool is_forced = false;
-};
-
-int stage(const Options& options, Json order, const Next& next) {
-  if (next.is_forced) order["force"] = true;
-  const auto answer = tell_changes(options, order.dump());
-  if (!answer) return answer.error();
-  if (next.is_committed) return commit_staged(options, *answer, next.is_forced);
-  return show_staged(options, *answer, staged_view(for_people(options, *answer), look_of(options)));
-}
-
-struct JoinOptions {
+/// The options of all these commands. Each command declares only those that it takes.
+struct StageOptions {
+  std::string node;
   std::string address;
   std::string weight;
   std::string zone;
+  std::string value;  ///< for the commands `weight`, `zone` and `site`
+  std::vector<std::string> counts;
+  bool is_dead = false;
+  bool resets = false;
   bool is_sure = false;
+  bool is_forced = false;
 };
 
-int run_join(const Options& options, const JoinOptions& own) {
+/// Stages a change, and with --yes also commits it.
+int stage(const Options& options, Json order, const StageOptions& own) {
+  if (own.is_forced) order["force"] = true;
+  const auto answer = tell_changes(options, order.dump());
+  if (!answer) return answer.error();
+  if (own.is_sure) return commit_staged(options, *answer, own.is_forced);
+  return show_staged(options, *answer, staged_view(for_people(options, *answer), look_of(options)));
+}
+
+int run_join(const Options& options, const StageOptions& own) {
   Json order = stage_order(options);
   order["address"] = own.address;
   if (!own.weight.empty()) order["weight"] = own.weight;
   if (!own.zone.empty()) order["zone"] = own.zone;
-  return stage(options, std::move(order), {.is_committed = own.is_sure});
+  return stage(options, std::move(order), own);
 }
 
-struct LeaveOptions {
-  std::string node;
-  bool is_sure = false;
-  bool is_forced = false;
-};
-
-int run_leave(const Options& options, const LeaveOptions& own) {
+int run_leave(const Options& options, const StageOptions& own) {
   auto order = stage_order(options, own.node);
   if (!order) return order.error();
-  return stage(options, *std::move(order),
-               {.is_committed = own.is_sure, .is_forced = own.is_forced});
+  return stage(options, *std::move(order), own);
 }
 
-struct ReplaceOptions {
-  std::string node;
-  std::string address;
-  std::string zone;
-  bool is_dead = false;
-  bool is_sure = false;
-};
-
-int run_replace(const Options& options, const ReplaceOptions& own) {
+int run_replace(const Options& options, const StageOptions& own) {
   auto order = stage_order(options, own.node);
   if (!order) return order.error();
   (*order)["address"] = own.address;
   if (!own.zone.empty()) (*order)["zone"] = own.zone;
   if (own.is_dead) (*order)["dead"] = true;
-  return stage(options, *std::move(order), {.is_committed = own.is_sure});
+  return stage(options, *std::move(order), own);
 }
 
-/// The options of the commands `weight`, `zone` and `site`.
-struct ValueOptions {
-  std::string node;
-  std::string value;
-  bool is_sure = false;
-};
-
-int run_value(const Options& options, const ValueOptions& own) {
+int run_value(const Options& options, const StageOptions& own) {
   auto order = stage_order(options, own.node);
   if (!order) return order.error();
   (*order)[options.command] = own.value;
-  return stage(options, *std::move(order), {.is_committed = own.is_sure});
+  return stage(options, *std::move(order), own);
 }
 
-struct ReplicasOptions {
-  std::vector<std::string> counts;
-  bool is_sure = false;
-};
-
-int run_replicas(const Options& options, const ReplicasOptions& own) {
+int run_replicas(const Options& options, const StageOptions& own) {
   Json order = stage_order(options);
   std::string text;
   for (const std::string& count : own.counts) text += (text.empty() ? "" : " ") + count;
   order["replicas"] = text;
-  return stage(options, std::move(order), {.is_committed = own.is_sure});
+  return stage(options, std::move(order), own);
 }
 
-struct RemoveOptions {
-  std::string node;
-  bool is_sure = false;
-  bool is_forced = false;
-};
-
-int run_remove(const Options& options, const RemoveOptions& own) {
+int run_remove(const Options& options, const StageOptions& own) {
   auto order = stage_order(options, own.node);
   if (!order) return order.error();
   const auto node = order->at("node").get<std::string>();
@@ -203,17 +172,12 @@ int run_remove(const Options& options, const RemoveOptions& own) {
                   "staged needs `cluster-admin plan`, and then `cluster-admin commit HASH`");
 }
 
-struct BalanceOptions {
-  bool resets = false;
-  bool is_sure = false;
-};
-
-int run_balance(const Options& options, const BalanceOptions& own) {
+int run_balance(const Options& options, const StageOptions& own) {
   if (const int code = check_autopilot_support(options); code != exit_well) return code;
   Json order = stage_order(options);
   if (own.resets) {
     order["reset"] = true;
-    return stage(options, std::move(order), {.is_committed = own.is_sure});
+    return stage(options, std::move(order), own);
   }
   const auto answer = tell_changes(options, order.dump());
   if (!answer) return answer.error();
@@ -228,14 +192,14 @@ int run_balance(const Options& options, const BalanceOptions& own) {
 }  // namespace
 
 Command join_command() {
-  return command_with<JoinOptions>(
+  return command_with<StageOptions>(
       {.name = "join",
        .summary = "Stage a change: a new node joins the cluster",
        .details = "The new node must be running with an empty data directory and without "
                   "cluster.initial_members.",
        .examples = R"(
   cluster-admin join 10.0.0.4:7402            stage a node, by its gossip address)"},
-      [](OptionList& list, JoinOptions& own) {
+      [](OptionList& list, StageOptions& own) {
         list.add("ADDRESS", own.address, newcomer_help, {.is_required = true});
         list.add("--weight", own.weight,
                  "weight of the node, instead of its own setting node.weight");
@@ -246,14 +210,14 @@ Command join_command() {
 }
 
 Command leave_command() {
-  return command_with<LeaveOptions>(
+  return command_with<StageOptions>(
       {.name = "leave",
        .summary = "Stage a change: a node leaves the cluster",
        .details = "After the commit, the node hands over all its data. You can stop it when the "
                   "change has ended.",
        .examples = R"(
   cluster-admin leave 1f0c --yes              take a node out of the cluster)"},
-      [](OptionList& list, LeaveOptions& own) {
+      [](OptionList& list, StageOptions& own) {
         list.add("NODE", own.node, node_help, {.is_required = true});
         list.add_flag("--yes", own.is_sure, yes_help);
         list.add_flag("--force", own.is_forced, force_help);
@@ -262,11 +226,11 @@ Command leave_command() {
 }
 
 Command replace_command() {
-  return command_with<ReplaceOptions>(
+  return command_with<StageOptions>(
       {.name = "replace",
        .summary = "Stage a change: a new node replaces another",
        .details = "The new node takes over everything that NODE owns."},
-      [](OptionList& list, ReplaceOptions& own) {
+      [](OptionList& list, StageOptions& own) {
         list.add("NODE", own.node, node_help, {.is_required = true});
         list.add("ADDRESS", own.address, newcomer_help, {.is_required = true});
         list.add("--zone", own.zone, "zone of the new node, instead of its own setting node.zone");
@@ -277,11 +241,11 @@ Command replace_command() {
 }
 
 Command weight_command() {
-  return command_with<ValueOptions>(
+  return command_with<StageOptions>(
       {.name = "weight",
        .summary = "Stage a change: a node gets another weight",
        .details = "The weight says how much data the node gets, compared with the others."},
-      [](OptionList& list, ValueOptions& own) {
+      [](OptionList& list, StageOptions& own) {
         list.add("NODE", own.node, node_help, {.is_required = true});
         list.add(
             "WEIGHT", own.value,
@@ -293,12 +257,12 @@ Command weight_command() {
 }
 
 Command zone_command() {
-  return command_with<ValueOptions>(
+  return command_with<StageOptions>(
       {.name = "zone",
        .summary = "Stage a change: a node gets another zone",
        .details = "Nodes that may fail together, such as those of a rack, form a zone. The copies "
                   "of a record are spread over zones."},
-      [](OptionList& list, ValueOptions& own) {
+      [](OptionList& list, StageOptions& own) {
         list.add("NODE", own.node, node_help, {.is_required = true});
         list.add("ZONE", own.value, "name of the new zone", {.is_required = true});
         list.add_flag("--yes", own.is_sure, yes_help);
@@ -307,12 +271,12 @@ Command zone_command() {
 }
 
 Command site_command() {
-  return command_with<ValueOptions>(
+  return command_with<StageOptions>(
       {.name = "site",
        .summary = "Stage a change: a member gets a site",
        .details = "This divides a cluster that has no sites yet. A new node gets its site from its "
                   "setting node.site."},
-      [](OptionList& list, ValueOptions& own) {
+      [](OptionList& list, StageOptions& own) {
         list.add("NODE", own.node, node_help, {.is_required = true});
         list.add("SITE", own.value, "name of the site", {.is_required = true});
         list.add_flag("--yes", own.is_sure, yes_help);
@@ -321,7 +285,7 @@ Command site_command() {
 }
 
 Command replicas_command() {
-  return command_with<ReplicasOptions>(
+  return command_with<StageOptions>(
       {.name = "replicas",
        .summary = "Stage a change: each record gets more or fewer copies",
        .details = "The cluster serves requests meanwhile. R and W of the buckets follow the new "
@@ -330,7 +294,7 @@ Command replicas_command() {
        .examples = R"(
   cluster-admin replicas 3 --yes              keep three copies of each record
   cluster-admin replicas east=3 west=3        keep three copies in each of two sites)"},
-      [](OptionList& list, ReplicasOptions& own) {
+      [](OptionList& list, StageOptions& own) {
         list.add("N", own.counts,
                  "the new number of copies, 1 to 7, or SITE=N for each site, up to 9 in all; each "
                  "copy needs a node of its own",
@@ -341,12 +305,12 @@ Command replicas_command() {
 }
 
 Command remove_command() {
-  return command_with<RemoveOptions>(
+  return command_with<StageOptions>(
       {.name = "remove",
        .summary = "Stage a change: a dead node is removed for good",
        .details = "The command first says what is lost with the node. To take out a node that is "
                   "alive, use leave."},
-      [](OptionList& list, RemoveOptions& own) {
+      [](OptionList& list, StageOptions& own) {
         list.add("NODE", own.node, node_help, {.is_required = true});
         list.add_flag("--yes", own.is_sure,
                       "do not ask for confirmation; you still commit the plan");
@@ -356,14 +320,14 @@ Command remove_command() {
 }
 
 Command balance_command() {
-  return command_with<BalanceOptions>(
+  return command_with<StageOptions>(
       {.name = "balance",
        .summary = "Stage a change: even out bytes and requests",
        .details = "The command measures all partitions, and stages the moves that relieve busy or "
                   "full nodes. Run it while the usual load is on the cluster.",
        .examples = R"(
   cluster-admin balance                       show the load, and stage the moves)"},
-      [](OptionList& list, BalanceOptions& own) {
+      [](OptionList& list, StageOptions& own) {
         list.add_flag("--reset", own.resets,
                       "undo all balancing: each node gets as many partitions as its weight says");
         list.add_flag("--yes", own.is_sure, yes_help);

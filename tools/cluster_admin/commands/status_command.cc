@@ -1,34 +1,11 @@
-#include "tools/cluster_admin/commands/status_command.h"
-
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "tools/cluster_admin/commands.h"
-#include "tools/cluster_admin/commands/watch.h"
-#include "tools/cluster_admin/views/status_merge.h"
+#include "tools/cluster_admin/commands/waiting.h"
 
 namespace coterie::admin_tool {
-
-std::expected<std::string, int> status_of_all(const Options& options) {
-  const std::string path = "/v1/status";
-  const auto asked = ask(options, path);
-  if (!asked) return std::unexpected(asked.error());
-  const auto doors = other_doors(asked->body);
-  // The answer is not a valid /v1/status document. Return it anyway: the caller will fail to parse
-  // it too, and report the error.
-  if (!doors) return asked->body;
-  std::vector<Address> addresses;
-  for (const auto& other : *doors) addresses.push_back(other.door);
-  auto answers =
-      fetch_all(with_advertised_nodes(options.access, options.node, asked->body), addresses, path);
-  std::vector<OtherAnswer> others;
-  for (std::size_t i = 0; i < doors->size(); ++i) {
-    others.push_back({(*doors)[i].id, std::move(answers[i])});
-  }
-  return merge_status(*asked, others).value_or(asked->body);
-}
-
 namespace {
 
 int show_status(const Options& options) {

@@ -3,7 +3,7 @@
 
 #include "tools/cluster_admin/commands.h"
 #include "tools/cluster_admin/commands/notes.h"
-#include "tools/cluster_admin/commands/watch.h"
+#include "tools/cluster_admin/commands/waiting.h"
 #include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/stream_views.h"
 

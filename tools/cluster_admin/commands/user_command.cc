@@ -111,12 +111,12 @@ int list_users(const Options& options) {
 }
 
 /// Warns if the bucket of a grant does not exist. That is allowed, but it is often a typing error.
-void warn_of_missing_bucket(const Options& options, const Address& door, const std::string& name) {
-  const auto asked = fetch(options.access, door, "/v1/ring?partition=0");
+void warn_of_missing_bucket(const Options& options, const std::string& name) {
+  const auto asked = ask_quietly(options, buckets_path);
   if (!asked || asked->status != 200) return;
   const Json ring = Json::parse(asked->body);
   std::string all;
-  const auto status = fetch(options.access, door, "/v1/status");
+  const auto status = ask_quietly(options, "/v1/status");
   const Json files =
       status && status->status == 200 ? Json::parse(status->body).value("files", Json()) : Json();
   if (!files.is_null()) {
@@ -136,12 +136,11 @@ void warn_of_missing_bucket(const Options& options, const Address& door, const s
 }
 
 int list_access_keys(const Options& options, const std::string& wanted) {
-  const auto asked = ask(options, "/v1/users");
-  if (!asked) return asked.error();
-  const Json all = Json::parse(asked->body);
+  const auto all = ask_json(options, "/v1/users");
+  if (!all) return all.error();
   Json out = {{"format", 1}, {"keys", Json::array()}};
   bool is_known = wanted.empty();
-  for (const Json& user : all.at("users")) {
+  for (const Json& user : all->at("users")) {
     if (!wanted.empty() && user.at("name") != wanted) continue;
     is_known = true;
     for (const Json& id : user.value("access_keys", Json::array())) {
@@ -172,9 +171,7 @@ int run_user_key(const Options& options, UserOptions own) {
     if (!is_utf8(own.key) || !is_utf8(*secret)) return usage_error(options, "the key is not UTF-8");
     order["secret"] = std::string(bare_line(*secret));
   }
-  const auto door = Address::parse(options.node);
-  if (!door) return usage_error(options, "--node: " + door.error().message);
-  const auto answer = tell_one(options, *door, "/v1/users", order.dump());
+  const auto answer = tell_node(options, "/v1/users", order.dump());
   return answer ? show(options, *answer, access_keys_view) : answer.error();
 }
 
@@ -255,13 +252,9 @@ int run_user(const Options& typed, const UserOptions& own) {
           stderr);
     }
   }
-  const auto door = Address::parse(options.node);
-  if (!door) return usage_error(options, "--node: " + door.error().message);
-  const auto answer = tell_one(options, *door, "/v1/users", order.dump());
-  if (answer && own.action != "revoke" && !own.bucket.empty()) {
-    warn_of_missing_bucket(options, *door, own.bucket);
-  }
+  const auto answer = tell_node(options, "/v1/users", order.dump());
   if (!answer) return answer.error();
+  if (own.action != "revoke" && !own.bucket.empty()) warn_of_missing_bucket(options, own.bucket);
   return show_with_notes(options, *answer, changed_user_view, user_notes(own, *answer));
 }
 

@@ -15,7 +15,6 @@
 #include "base/env/posix/paths.h"
 #include "tools/cli/command_line.h"
 #include "tools/cluster_admin/commands.h"
-#include "tools/cluster_admin/commands/status_command.h"
 #include "tools/cluster_admin/doctor/bundle.h"
 #include "tools/cluster_admin/doctor/report.h"
 #include "tools/cluster_admin/views/json.h"

@@ -21,7 +21,7 @@ std::string why_node_ended(const LocalNode& node) {
   const auto path = node.directory / local_log_file;
   std::ifstream file(path);
   std::string last;
-  std::string error;  // of the latest start
+  std::string error;  // the last error since the node's latest start
   for (std::string line; std::getline(file, line);) {
     if (line.contains("Z error ")) error = line;
     if (line.contains(" node the data directory is ") || line.ends_with(" node ready"))
@@ -57,13 +57,12 @@ std::string unready_in(const Json& status, std::span<const LocalNode> nodes, std
   }
   if (!do_all_run) return "";
   for (const auto& problem : status.at("problems")) {
-    // Waiting does not help against a wrong file, and the nodes serve in spite of it.
-    const bool is_in_file =
-        problem.at("code") == "settings_differ" || problem.at("code") == "setting_ignored";
-    // Nor does it finish the work of an operator, or make room in a bucket.
-    if (problem.at("code").get<std::string>().ends_with("_unfinished")) continue;
-    if (problem.at("code") == "bucket_full" || problem.at("code") == "index_blocked") continue;
-    if (problem.at("level") != "ok" && !is_in_file) return problem.at("text").get<std::string>();
+    // Waiting does not solve these problems, because each needs an operator.
+    const std::string code = problem.at("code");
+    const bool is_lasting = code == "settings_differ" || code == "setting_ignored" ||
+                            code == "bucket_full" || code == "index_blocked" ||
+                            code.ends_with("_unfinished");
+    if (!is_lasting && problem.at("level") != "ok") return problem.at("text").get<std::string>();
   }
   return "";
 }
