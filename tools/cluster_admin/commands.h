@@ -60,8 +60,8 @@ namespace coterie::admin_tool {
 [[nodiscard]] Command keys_command();
 // Defined in local/local_command.cc:
 [[nodiscard]] Command local_command();
-// Defined in commands/backup_command.cc, commands/restore_command.cc and
-// commands/verify_backup_command.cc:
+// Defined in backups/backup_command.cc, backups/restore_command.cc and
+// backups/verify_backup_command.cc:
 [[nodiscard]] Command backup_command();
 [[nodiscard]] Command restore_command();
 [[nodiscard]] Command verify_backup_command();

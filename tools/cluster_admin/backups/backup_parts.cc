@@ -1,4 +1,4 @@
-#include "tools/cluster_admin/commands/backup_parts.h"
+#include "tools/cluster_admin/backups/backup_parts.h"
 
 #include <array>
 #include <chrono>

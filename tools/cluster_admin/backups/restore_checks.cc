@@ -1,4 +1,4 @@
-#include "tools/cluster_admin/commands/restore_checks.h"
+#include "tools/cluster_admin/backups/restore_checks.h"
 
 #include <algorithm>
 #include <utility>
@@ -6,7 +6,7 @@
 #include "base/text/text.h"
 #include "base/wire/feature_bits.h"
 #include "base/wire/upgrade_hold.h"
-#include "tools/cluster_admin/commands/backup_parts.h"
+#include "tools/cluster_admin/backups/backup_parts.h"
 #include "tools/cluster_admin/commands/changes.h"
 #include "tools/cluster_admin/views/json.h"
 #include "tools/wall_clock.h"

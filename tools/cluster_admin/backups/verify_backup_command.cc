@@ -1,7 +1,7 @@
 #include <cstdio>
 
+#include "tools/cluster_admin/backups/backup_parts.h"
 #include "tools/cluster_admin/commands.h"
-#include "tools/cluster_admin/commands/backup_parts.h"
 #include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/table.h"
 

@@ -1,8 +1,8 @@
-#include "tools/cluster_admin/commands/restore_accounts.h"
+#include "tools/cluster_admin/backups/restore_accounts.h"
 
 #include <set>
 
-#include "tools/cluster_admin/commands/backup_parts.h"
+#include "tools/cluster_admin/backups/backup_parts.h"
 #include "tools/cluster_admin/views/json.h"
 
 namespace coterie::admin_tool {

@@ -1,4 +1,4 @@
-#include "tools/cluster_admin/commands/restore_indexes.h"
+#include "tools/cluster_admin/backups/restore_indexes.h"
 
 #include <algorithm>
 
