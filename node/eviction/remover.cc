@@ -50,7 +50,6 @@ VersionVector expired_siblings(const Record& record, WallTime now) {
   return out;
 }
 
-// Without a name, the requests of this client do not count as those of users.
 Remover::Remover(Shard& shard, std::uint64_t seed)
     : shard_(shard), requests_(shard.make_background_client(seed)) {}
 

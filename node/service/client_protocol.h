@@ -18,7 +18,9 @@ namespace coterie::service {
 /// Identifies a client protocol. A protocol has the same id on every shard of a node.
 using ProtocolId = Id<struct ProtocolTag, std::uint8_t>;
 
-/// The origin, arrival time and deadline of a request.
+/// The origin, arrival time and deadline of a request. The service copies it whole when it passes
+/// the request to another shard or starts it anew. If a new member must not travel along, reset it
+/// in Service::pass_to() and Service::start_anew().
 struct Call {
   ProtocolId protocol;
   ConnectionId connection;

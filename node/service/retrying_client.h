@@ -32,8 +32,8 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
     Service& service;
   };
 
-  /// `id` must be random, because it tells this client's changes
-  /// from those of all other clients. If `numbers` is null, the client numbers its changes alone.
+  /// `id` must be random, because it tells this client's changes from those of all other clients.
+  /// If `numbers` is null, the client numbers its changes alone.
   RetryingClient(const Parts& parts, activity::Caller caller, std::uint64_t id,
                  std::shared_ptr<ChangeNumbers> numbers = nullptr);
   RetryingClient(const RetryingClient&) = delete;
@@ -135,7 +135,7 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   ProtocolId protocol_;
   Random put_names_;  // draws RequestId::high for each put; `low` counts its attempts
   std::uint64_t id_;
-  const registers::Function* function_ = nullptr;  // of the last call; the next is mostly the same
+  const registers::Function* function_ = nullptr;  // saves the lookup if a function repeats
   std::shared_ptr<ChangeNumbers> shared_numbers_;
   std::unique_ptr<ChangeNumbers> own_numbers_;  // made at its first use
   // A follower refuses to read a key that is being changed, and the read is then repeated at the

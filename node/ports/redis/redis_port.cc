@@ -102,7 +102,6 @@ std::unique_ptr<PortServer> make_server(PortState& state, const Port::Parts& par
   auto server = std::make_unique<Server>(
       std::move(context), std::move(requests), parts.streams,
       [&](Context& kept) { return make_extensions(kept, shard, state.numbers); });
-  // Without a name, the requests of this client do not count as those of users.
   server->start_adoption(shard.make_background_client(parts.seed + 1, state.numbers), state.interim,
                          state.propose);
   return server;

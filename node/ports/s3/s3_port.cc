@@ -58,7 +58,6 @@ StoreOpener::Create creation_on(NodeState& node, std::shared_ptr<Mailbox> mailbo
 class FileUpkeep final : public ShardTask {
  public:
   FileUpkeep(NodeState& node, const Parts& parts)
-      // Without a name, the requests of this client do not count as those of users.
       : requests_(parts.shard.make_background_client(parts.seed, node.numbers)),
         store_{*requests_,
                parts.shard.clock(),

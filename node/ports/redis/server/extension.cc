@@ -36,7 +36,6 @@ Extensions make_extensions(Context& context, Shard& shard,
                            const std::shared_ptr<service::ChangeNumbers>& numbers) {
   const auto broadcasts = std::make_shared<Broadcasts>(context, shard.shard_calls());
   Extensions out;
-  // Without a name, the requests of this client do not count as those of users.
   const std::shared_ptr requests = shard.make_background_client(context.random.next(), numbers);
   auto channels = std::make_unique<Channels>(context, broadcasts);
   auto catalog = std::make_unique<CatalogCopy>(context, requests, broadcasts);
