@@ -44,7 +44,7 @@ struct ShardStatus {
   std::uint64_t hints_left = 0;
   std::uint64_t evicted = 0;
   std::uint64_t leftover_bytes = 0;  // of flushed keys
-  // All requests that were dropped because their deadline had passed, with `served.expired`.
+  // All requests that were dropped because their deadline had passed. Includes `served.expired`.
   std::uint64_t expired = 0;
   // The number of requests that are waiting for their records to be read from disk.
   std::size_t parked = 0;

@@ -108,7 +108,7 @@ void limit_files_on_shard(Shard& shard, std::size_t reader, const std::string& b
                        });
 }
 
-/// Gives an answer for each request. Other threads fetch the notes that are not in memory.
+/// Reports the unread notes for each request. Other threads fetch notes that are not in memory.
 void unread_on_shard(Shard& shard, std::vector<wire::Notes> asked,
                      std::function<void(std::vector<Unread>)> done) {
   ParkedFrames::Request cold{.whose = ParkedFrames::Whose::background};

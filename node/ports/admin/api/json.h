@@ -14,7 +14,7 @@
 /// is slow to compile, so no other header may include it.
 namespace coterie::admin {
 
-/// It keeps fields in insertion order, which makes the output easier to read.
+/// This type keeps fields in insertion order, which makes the output easier to read.
 using Json = nlohmann::ordered_json;
 
 /// Prints a document for people to read. Keys, and texts from other nodes, may be invalid UTF-8, so
@@ -47,8 +47,8 @@ using Json = nlohmann::ordered_json;
   return out;
 }
 
-/// Adds up each counter of `document` over the shards, and returns the fields. Json::update() puts
-/// them at the end of a document, unless it already has such a field, with the value `summed`.
+/// Returns a field for each counter of `document`, with its sum over all shards. Add them to the
+/// document with Json::update(), which appends the fields that have no placeholder.
 [[nodiscard]] inline Json sums_of(std::span<const ShardStatus> shards, Document document) {
   Json out = Json::object();
   for (const ShardCounter& counter : shard_counters()) {
@@ -59,6 +59,8 @@ using Json = nlohmann::ordered_json;
   }
   return out;
 }
+
+/// A placeholder for a field of sums_of(). It fixes the position of that field in a document.
 inline constexpr std::nullptr_t summed = nullptr;
 
 }  // namespace coterie::admin

@@ -17,6 +17,7 @@ namespace coterie::admin {
 /// owner returns.
 using WaitingTombstones = std::map<NodeId, transfer::PurgeStatus::Waiting>;
 [[nodiscard]] WaitingTombstones waiting_tombstones(const NodeStatus& status);
+
 using Served = service::Service::Counters;
 /// Adds up one histogram of all shards.
 [[nodiscard]] Histogram histogram_of(const NodeStatus& status, Histogram Served::*which);

@@ -346,7 +346,8 @@ void write_clock(Page& page, const NodeStatus& status) {
             peer_label, [](const auto& peer) { return in_seconds(peer.error); });
 }
 
-/// Writes the metrics that have their place before the counter `next`, but are not in its table.
+/// Writes the metrics that are not in the table of counters, but precede its row `next` on the
+/// page. If such a row is renamed or removed, change its name here too.
 void write_before(std::string_view next, Page& page, const NodeStatus& status) {
   if (next == "requests_failed_total") write_requests(page, status);
   if (next == "requests_parked") write_durations(page, status);
