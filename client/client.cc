@@ -6,11 +6,11 @@
 #include <thread>
 #include <utility>
 
-#include "base/account_limits.h"
 #include "base/env/posix/system.h"
 #include "base/env/uv/uv_loop.h"
 #include "base/env/uv/uv_transport.h"
 #include "base/limits.h"
+#include "base/limits/account_limits.h"
 #include "client/core/connections/client_tls.h"
 #include "client/core/core.h"
 #include "client/core/core_access.h"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 
 namespace coterie::redis::streams {
 

@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
-#include "base/backup_limits.h"
 #include "base/limits.h"
+#include "base/limits/backup_limits.h"
 #include "base/text/byte_sizes.h"
 #include "ring/bucket_kinds.h"
 #include "ring/epoch_check.h"

@@ -4,7 +4,7 @@
 #include <cctype>
 #include <string_view>
 
-#include "base/account_limits.h"
+#include "base/limits/account_limits.h"
 #include "base/utf8.h"
 
 /// The rules for names and keys that both settings and requests can give.

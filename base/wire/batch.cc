@@ -7,7 +7,7 @@
 #include "base/codec.h"
 #include "base/hash.h"
 #include "base/limits.h"
-#include "base/transaction_limits.h"
+#include "base/limits/transaction_limits.h"
 
 namespace coterie::wire {
 namespace {

@@ -4,9 +4,9 @@
 #include <functional>
 #include <string>
 
-#include "base/account_limits.h"
-#include "base/activity_limits.h"
-#include "base/index_limits.h"
+#include "base/limits/account_limits.h"
+#include "base/limits/activity_limits.h"
+#include "base/limits/index_limits.h"
 #include "base/wire/fields.h"
 
 namespace coterie::wire {

@@ -4,7 +4,7 @@
 #include <chrono>
 
 #include "base/backoff.h"
-#include "base/index_limits.h"
+#include "base/limits/index_limits.h"
 
 namespace coterie::client {
 namespace {

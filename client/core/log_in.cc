@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/account_limits.h"
 #include "base/host.h"
+#include "base/limits/account_limits.h"
 #include "base/wire/codec.h"
 #include "base/wire/feature_bits.h"
 

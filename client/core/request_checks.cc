@@ -4,9 +4,9 @@
 #include <string>
 #include <variant>
 
-#include "base/index_limits.h"
 #include "base/limits.h"
-#include "base/transaction_limits.h"
+#include "base/limits/index_limits.h"
+#include "base/limits/transaction_limits.h"
 #include "base/wire/merging.h"
 
 namespace coterie::client {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "base/account_limits.h"
+#include "base/limits/account_limits.h"
 
 namespace coterie::accounts {
 

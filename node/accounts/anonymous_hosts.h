@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "base/account_limits.h"
+#include "base/limits/account_limits.h"
 #include "node/accounts/audit.h"
 
 namespace coterie::accounts {

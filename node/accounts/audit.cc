@@ -12,7 +12,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/account_limits.h"
+#include "base/limits/account_limits.h"
 
 namespace coterie::accounts {
 namespace {

@@ -4,10 +4,10 @@
 #include <chrono>
 #include <utility>
 
-#include "base/account_limits.h"
 #include "base/codec.h"
 #include "base/env/posix/system.h"
 #include "base/limits.h"
+#include "base/limits/account_limits.h"
 
 namespace coterie::accounts {
 namespace {

@@ -6,8 +6,8 @@
 #include <chrono>
 #include <utility>
 
-#include "base/account_limits.h"
 #include "base/env/posix/system.h"
+#include "base/limits/account_limits.h"
 #include "base/utf8.h"
 
 namespace coterie::accounts {

@@ -4,8 +4,8 @@
 
 #include <array>
 
-#include "base/account_limits.h"
 #include "base/check.h"
+#include "base/limits/account_limits.h"
 
 namespace coterie::accounts {
 namespace {

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/account_limits.h"
 #include "base/limits.h"
-#include "base/s3_limits.h"
+#include "base/limits/account_limits.h"
+#include "base/limits/s3_limits.h"
 #include "base/text/name_rules.h"
 
 namespace coterie::accounts {

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/account_limits.h"
 #include "base/codec.h"
 #include "base/hash.h"
+#include "base/limits/account_limits.h"
 #include "node/accounts/passwords.h"
 
 namespace coterie::accounts {

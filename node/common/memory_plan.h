@@ -4,9 +4,9 @@
 #include <cstdint>
 
 #include "base/limits.h"
-#include "base/redis_limits.h"
-#include "base/s3_limits.h"
-#include "base/transaction_limits.h"
+#include "base/limits/redis_limits.h"
+#include "base/limits/s3_limits.h"
+#include "base/limits/transaction_limits.h"
 #include "node/common/cgroup.h"
 
 namespace coterie {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "base/index_limits.h"
+#include "base/limits/index_limits.h"
 #include "ring/bucket.h"
 
 /// A *term* holds one value for each field of an index. Each value is encoded so that its bytes

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/backup_limits.h"
+#include "base/limits/backup_limits.h"
 #include "base/wire/backup.h"
 
 namespace coterie::registers {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/transaction_limits.h"
+#include "base/limits/transaction_limits.h"
 #include "base/wire/stretched.h"
 #include "node/service/local_client_limits.h"
 #include "node/service/request.h"

@@ -6,8 +6,8 @@
 
 #include "base/hash.h"
 #include "base/limits.h"
+#include "base/limits/transaction_limits.h"
 #include "base/spare_buffers.h"
-#include "base/transaction_limits.h"
 #include "base/wire/codec.h"
 #include "base/wire/merging.h"
 #include "base/wire/stretched.h"

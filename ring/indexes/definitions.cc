@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "base/index_limits.h"
+#include "base/limits/index_limits.h"
 #include "base/planted.h"
 #include "base/utf8.h"
 

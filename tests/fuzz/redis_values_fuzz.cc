@@ -7,7 +7,7 @@
 #include <lua.hpp>
 
 #include "base/check.h"
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "node/ports/redis/formats/hyperloglog.h"
 #include "node/ports/redis/lua/message_pack.h"
 #include "node/ports/redis/lua/structs.h"

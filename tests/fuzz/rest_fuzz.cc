@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "base/check.h"
-#include "base/index_limits.h"
+#include "base/limits/index_limits.h"
 #include "base/text/base64.h"
 #include "base/text/text.h"
 #include "base/wire/merging.h"

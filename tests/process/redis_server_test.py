@@ -12,7 +12,7 @@ import redis
 from cluster import COTERIE, PATIENCE, SLOWNESS, run, wait_until
 from redis_cluster import ATOMIC, EVENTUAL, PLAIN, SETTINGS, RedisCluster
 
-BROADCAST_SECONDS = 2  # redis_broadcast_patience in base/redis_limits.h
+BROADCAST_SECONDS = 2  # redis_broadcast_patience in base/limits/redis_limits.h
 
 
 def library(body):

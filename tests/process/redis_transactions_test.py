@@ -25,7 +25,7 @@ redis.call('DECRBY', KEYS[1], amount)
 redis.call('INCRBY', KEYS[2], amount)
 return redis.call('INCR', ARGV[2])"""
 COUNT_ALL = "for number = 1, ARGV[2] do redis.call('INCR', ARGV[1] .. number) end"
-MOST_KEYS = 16_384  # transaction_keys in base/transaction_limits.h
+MOST_KEYS = 16_384  # transaction_keys in base/limits/transaction_limits.h
 SHOW_OWNERS = SETTINGS + "route_to_owners = true\n"
 
 

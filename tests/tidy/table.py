@@ -27,9 +27,9 @@ BENCH = (*SDK, "tools/cli", "bench")
 ARROWS = {
     "base": (),
     "base/limits": ("base",),
-    "base/wire": ("base", "base/session"),
+    "base/wire": ("base", "base/limits", "base/session"),
     "base/session": ("base", "base/text"),
-    "base/text": ("base",),
+    "base/text": ("base", "base/limits"),
     "base/packing": ("base", "base/text"),
     "base/env": BASE,
     "base/env/posix": SEAMS,

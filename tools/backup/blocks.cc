@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "base/backup_limits.h"
 #include "base/hash.h"
+#include "base/limits/backup_limits.h"
 #include "base/packing/compression.h"
 #include "base/wire/feature_bits.h"
 

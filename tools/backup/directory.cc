@@ -5,9 +5,9 @@
 #include <span>
 #include <utility>
 
-#include "base/backup_limits.h"
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/limits/backup_limits.h"
 
 namespace coterie::backup {
 namespace {

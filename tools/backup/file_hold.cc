@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/env/posix/system.h"
-#include "base/s3_limits.h"
+#include "base/limits/s3_limits.h"
 #include "base/wire/file_index.h"
 #include "ring/file_store.h"
 #include "tools/backup/pace.h"

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <thread>
 
-#include "base/backup_limits.h"
+#include "base/limits/backup_limits.h"
 #include "client/results.h"
 #include "tools/repeat.h"
 

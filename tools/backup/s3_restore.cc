@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/hash.h"
-#include "base/s3_limits.h"
+#include "base/limits/s3_limits.h"
 #include "base/text/text.h"
 #include "base/wire/file_index.h"
 #include "client/core/backup_request.h"

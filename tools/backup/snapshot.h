@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "base/backup_limits.h"
+#include "base/limits/backup_limits.h"
 #include "base/wire/codec.h"
 #include "base/wire/snapshot_limits.h"
 #include "tools/backup/shards.h"

@@ -19,7 +19,7 @@ T = TypeVar("T")
 #: The most records of a page (scan_page_records in base/limits.h).
 _PAGE_RECORDS = 1000
 #: The seconds that a node may work on one page. They exceed query_try_time in
-#: base/index_limits.h, because only after that time a node says why a query fails.
+#: base/limits/index_limits.h, because only after that time a node says why a query fails.
 _PAGE_TIME = 2.0
 
 

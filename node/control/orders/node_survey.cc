@@ -5,8 +5,8 @@
 #include <memory>
 #include <utility>
 
-#include "base/activity_limits.h"
 #include "base/limits.h"
+#include "base/limits/activity_limits.h"
 
 namespace coterie {
 

@@ -11,7 +11,7 @@
 
 #include "base/ids.h"
 #include "base/limits.h"
-#include "base/transaction_limits.h"
+#include "base/limits/transaction_limits.h"
 #include "node/coordinator/common/latency_tracker.h"
 #include "node/coordinator/common/local_replica.h"
 #include "node/coordinator/common/memory_gauge.h"

@@ -4,9 +4,9 @@
 #include <cstdint>
 #include <vector>
 
-#include "base/activity_limits.h"
 #include "base/ids.h"
 #include "base/instant.h"
+#include "base/limits/activity_limits.h"
 
 namespace coterie::coordinator {
 

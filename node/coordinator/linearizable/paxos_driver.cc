@@ -5,7 +5,7 @@
 #include "base/backoff.h"
 #include "base/hash.h"
 #include "base/limits.h"
-#include "base/transaction_limits.h"
+#include "base/limits/transaction_limits.h"
 #include "node/coordinator/linearizable/apply_calls.h"
 #include "storage/records/key.h"
 

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "base/host.h"
+#include "base/limits/s3_limits.h"
 #include "base/local_user.h"
-#include "base/s3_limits.h"
 #include "base/text/text.h"
 #include "node/accounts/passwords.h"
 #include "node/accounts/visitor.h"

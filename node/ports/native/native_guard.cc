@@ -4,8 +4,8 @@
 #include <optional>
 #include <utility>
 
-#include "base/account_limits.h"
 #include "base/limits.h"
+#include "base/limits/account_limits.h"
 #include "base/wire/batch.h"
 #include "base/wire/codec.h"
 #include "base/wire/feature_bits.h"

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "base/account_limits.h"
+#include "base/limits/account_limits.h"
 #include "base/session/limits.h"
 #include "node/ports/rest/formats/answers.h"
 #include "node/ports/rest/formats/limits.h"

@@ -6,8 +6,8 @@
 #include <optional>
 #include <utility>
 
-#include "base/account_limits.h"
 #include "base/env/posix/system.h"
+#include "base/limits/account_limits.h"
 #include "node/ports/http/connection.h"
 #include "node/ports/http/server.h"
 #include "node/ports/rest/context.h"

@@ -4,8 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "base/limits/transaction_limits.h"
 #include "base/planted.h"
-#include "base/transaction_limits.h"
 #include "base/wire/stretched.h"
 
 namespace coterie::registers {

@@ -6,8 +6,8 @@
 
 #include "base/hash.h"
 #include "base/limits.h"
+#include "base/limits/transaction_limits.h"
 #include "base/planted.h"
-#include "base/transaction_limits.h"
 #include "base/wire/stretched.h"
 #include "node/registers/transactions/other_drafts.h"
 

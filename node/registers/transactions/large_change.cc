@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "base/limits/transaction_limits.h"
 #include "base/planted.h"
-#include "base/transaction_limits.h"
 #include "node/registers/transactions/other_drafts.h"
 
 namespace coterie::registers {

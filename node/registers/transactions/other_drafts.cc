@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/transaction_limits.h"
+#include "base/limits/transaction_limits.h"
 #include "base/wire/error_texts.h"
 #include "node/registers/large_change_limits.h"
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "base/limits/transaction_limits.h"
 #include "base/planted.h"
-#include "base/transaction_limits.h"
 #include "base/wire/stretched.h"
 #include "node/registers/large_change_limits.h"
 #include "node/registers/transactions/attempt.h"

@@ -9,11 +9,11 @@
 #include <string_view>
 #include <vector>
 
-#include "base/activity_limits.h"
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/ids.h"
 #include "base/instant.h"
+#include "base/limits/activity_limits.h"
 
 namespace coterie::activity {
 

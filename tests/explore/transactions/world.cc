@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/hash.h"
-#include "base/transaction_limits.h"
+#include "base/limits/transaction_limits.h"
 #include "node/replica/register_votes.h"
 #include "redis_formats/record_roles.h"
 

@@ -12,7 +12,7 @@
 #include <variant>
 #include <vector>
 
-#include "base/index_limits.h"
+#include "base/limits/index_limits.h"
 #include "client/values.h"
 #include "ring/bucket_entries.h"
 #include "tests/sim/indexes/catalog.h"

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/index_limits.h"
+#include "base/limits/index_limits.h"
 #include "base/session/limits.h"
 #include "client/values.h"
 #include "ring/bucket_entries.h"

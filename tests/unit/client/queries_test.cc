@@ -10,7 +10,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "base/index_limits.h"
+#include "base/limits/index_limits.h"
 #include "tests/unit/client/fake_cluster.h"
 
 namespace coterie::queries_test {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "base/transaction_limits.h"
+#include "base/limits/transaction_limits.h"
 #include "base/wire/batch.h"
 #include "tests/unit/registers/bucket.h"
 

@@ -5,7 +5,7 @@
 #include <chrono>
 #include <set>
 
-#include "base/s3_limits.h"
+#include "base/limits/s3_limits.h"
 #include "base/wire/file_index.h"
 #include "node/ports/s3/index/function.h"
 #include "node/ports/s3/index/index.h"

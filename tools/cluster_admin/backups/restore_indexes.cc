@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/index_limits.h"
+#include "base/limits/index_limits.h"
 #include "ring/index.h"
 #include "tools/cluster_admin/commands/index_command.h"
 #include "tools/cluster_admin/views/json.h"

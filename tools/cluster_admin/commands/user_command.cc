@@ -8,9 +8,9 @@
 #include <system_error>
 #include <utility>
 
-#include "base/account_limits.h"
 #include "base/env/posix/local_proof.h"
 #include "base/env/posix/paths.h"
+#include "base/limits/account_limits.h"
 #include "base/local_user.h"
 #include "base/utf8.h"
 #include "tools/cluster_admin/commands.h"

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/hash.h"
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "base/text/base64.h"
 #include "redis_formats/hash_records.h"
 #include "redis_formats/partition_key.h"

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "base/limits.h"
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "redis_formats/error_words.h"
 #include "redis_formats/partition_key.h"
 #include "tools/coterie/files/excerpt.h"

@@ -2,7 +2,7 @@
 
 #include <cstddef>
 
-/// The limits of imports and exports of Redis data, besides those in base/redis_limits.h.
+/// The limits of imports and exports of Redis data, besides those in base/limits/redis_limits.h.
 namespace coterie::limits {
 
 /// The memory for the names of one register's collections. More names go to a temporary file.

@@ -5,7 +5,7 @@
 
 #include "base/env/posix/system.h"
 #include "base/limits.h"
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "base/wire/merging_limits.h"
 #include "client/results.h"
 #include "tools/coterie/moving/limits.h"

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "base/env/posix/system.h"
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "tools/coterie/commands.h"
 #include "tools/coterie/files/excerpt.h"
 #include "tools/coterie/files/text.h"

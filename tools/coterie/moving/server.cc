@@ -15,7 +15,7 @@
 #include "base/env/tls/blocking_socket.h"
 #include "base/env/tls/tls.h"
 #include "base/env/uv/look_up.h"
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "redis_formats/error_words.h"
 #include "tools/coterie/files/excerpt.h"
 #include "tools/repeat.h"

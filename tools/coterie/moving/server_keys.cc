@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/limits.h"
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "redis_formats/error_words.h"
 #include "tools/coterie/moving/value_parts.h"
 

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "redis_formats/dump/rdb.h"
 #include "tools/backup/items.h"
 #include "tools/coterie/moving/cluster_access.h"

@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 
 namespace coterie::tool {
 namespace {

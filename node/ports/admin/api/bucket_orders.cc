@@ -7,8 +7,8 @@
 #include <string_view>
 #include <utility>
 
-#include "base/backup_limits.h"
 #include "base/limits.h"
+#include "base/limits/backup_limits.h"
 #include "base/text/name_rules.h"
 #include "base/text/text.h"
 #include "base/wire/feature_bits.h"

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/limits.h"
-#include "base/s3_limits.h"
+#include "base/limits/s3_limits.h"
 #include "base/text/base64.h"
 #include "base/text/name_rules.h"
 #include "base/text/text.h"

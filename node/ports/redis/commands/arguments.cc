@@ -4,7 +4,7 @@
 #include <cmath>
 #include <string>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "node/ports/redis/commands/streams/read_commands.h"
 #include "node/ports/redis/formats/numbers.h"
 

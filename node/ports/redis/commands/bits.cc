@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "node/ports/redis/commands/arguments.h"
 #include "node/ports/redis/commands/command.h"
 #include "node/ports/redis/formats/numbers.h"

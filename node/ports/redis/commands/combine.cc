@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "base/text/text.h"
 #include "node/ports/redis/commands/arguments.h"
 #include "node/ports/redis/commands/members.h"

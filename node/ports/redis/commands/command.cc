@@ -4,7 +4,7 @@
 #include <array>
 
 #include "base/check.h"
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "base/text/text.h"
 #include "node/ports/redis/commands/hash.h"
 #include "node/ports/redis/formats/key_uses.h"

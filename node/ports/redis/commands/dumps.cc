@@ -2,7 +2,7 @@
 
 #include <array>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "node/ports/redis/commands/hash.h"
 #include "node/ports/redis/commands/list.h"
 #include "node/ports/redis/commands/members.h"

@@ -5,7 +5,7 @@
 #include <tuple>
 #include <vector>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "node/ports/redis/commands/arguments.h"
 #include "node/ports/redis/commands/command.h"
 #include "node/ports/redis/commands/hash.h"

@@ -10,7 +10,7 @@
 
 #include "base/codec.h"
 #include "base/hash.h"
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "node/ports/redis/commands/arguments.h"
 #include "node/ports/redis/commands/hash.h"
 #include "node/ports/redis/commands/sorted_set.h"

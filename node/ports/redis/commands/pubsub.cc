@@ -1,6 +1,6 @@
 #include <array>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "node/ports/redis/commands/command.h"
 #include "node/ports/redis/formats/sentinel_channels.h"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "base/wire/error_texts.h"
 #include "node/ports/redis/commands/command.h"
 #include "node/ports/redis/commands/hash.h"

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "base/limits.h"
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "base/text/text.h"
 #include "node/ports/redis/formats/glob.h"
 #include "node/ports/redis/formats/numbers.h"

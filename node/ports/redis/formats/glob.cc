@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 
 // fnmatch(3) cannot match Redis patterns: it stops at a zero byte and has different rules for
 // "[...]".

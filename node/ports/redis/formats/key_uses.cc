@@ -3,7 +3,7 @@
 #include <set>
 
 #include "base/codec.h"
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "node/ports/redis/formats/notices.h"
 
 namespace coterie::redis {

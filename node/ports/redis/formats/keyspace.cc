@@ -5,7 +5,7 @@
 
 #include "base/codec.h"
 #include "base/hash.h"
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "node/registers/flush.h"
 #include "redis_formats/element_keys.h"
 #include "redis_formats/partition_key.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "base/spare_buffers.h"
 
 namespace coterie::redis {

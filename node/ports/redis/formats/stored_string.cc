@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "node/ports/redis/formats/keyspace.h"
 #include "redis_formats/string_records.h"
 

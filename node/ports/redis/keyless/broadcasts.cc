@@ -4,7 +4,7 @@
 #include <memory>
 #include <utility>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "base/wire/stretched.h"
 
 namespace coterie::redis {

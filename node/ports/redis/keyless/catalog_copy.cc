@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "base/text/text.h"
 #include "base/wire/stretched.h"
 #include "node/ports/redis/formats/notices.h"

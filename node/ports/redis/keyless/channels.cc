@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/account_limits.h"
-#include "base/redis_limits.h"
+#include "base/limits/account_limits.h"
+#include "base/limits/redis_limits.h"
 #include "node/ports/redis/commands/subcommands.h"
 #include "node/ports/redis/formats/glob.h"
 #include "node/ports/redis/formats/sentinel_channels.h"

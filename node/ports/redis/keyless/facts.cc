@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "node/ports/redis/commands/server.h"
 #include "node/ports/redis/commands/subcommands.h"
 #include "node/ports/redis/formats/glob.h"

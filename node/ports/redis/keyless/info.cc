@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "base/env/posix/system.h"
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "base/text/text.h"
 #include "node/accounts/user.h"
 #include "node/ports/redis/keyless/catalog_copy.h"

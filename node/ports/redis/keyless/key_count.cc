@@ -6,7 +6,7 @@
 
 #include "base/backoff.h"
 #include "base/limits.h"
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "node/shard/sizes/limits.h"
 
 namespace coterie::redis {

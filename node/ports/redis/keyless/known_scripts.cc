@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "base/text/text.h"
 #include "node/accounts/user.h"
 #include "node/ports/redis/commands/server.h"

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/limits.h"
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "node/coordinator/reads/scan_range.h"
 #include "node/ports/redis/formats/numbers.h"
 #include "node/ports/redis/formats/request.h"

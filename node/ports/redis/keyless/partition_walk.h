@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "node/ports/redis/commands/server.h"
 #include "node/ports/redis/server/context.h"
 

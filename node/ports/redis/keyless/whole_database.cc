@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/limits.h"
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "base/wire/key_order.h"
 
 namespace coterie::redis {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/codec.h"
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "base/text/text.h"
 #include "node/ports/redis/commands/server.h"
 #include "node/ports/redis/commands/subcommands.h"

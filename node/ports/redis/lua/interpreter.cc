@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "node/ports/redis/lua/library.h"
 
 namespace coterie::redis::lua {

@@ -6,7 +6,7 @@
 #include <cstdlib>
 #include <lua.hpp>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "node/ports/redis/lua/message_pack.h"
 #include "node/ports/redis/lua/pattern_steps.h"
 #include "node/ports/redis/lua/structs.h"

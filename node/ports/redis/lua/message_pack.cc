@@ -7,7 +7,7 @@
 #include <lua.hpp>
 
 #include "base/codec.h"
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 
 namespace coterie::redis::lua {
 namespace message_pack {

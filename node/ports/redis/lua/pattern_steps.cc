@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 
 namespace coterie::redis::lua {
 namespace {

@@ -5,7 +5,7 @@
 #include <lua.hpp>
 
 #include "base/check.h"
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 
 namespace coterie::redis::lua {
 namespace {

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "base/text/text.h"
 #include "node/ports/redis/commands/permits.h"
 #include "node/ports/redis/formats/numbers.h"

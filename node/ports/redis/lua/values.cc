@@ -3,7 +3,7 @@
 #include <limits>
 #include <lua.hpp>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "node/ports/redis/formats/numbers.h"
 
 namespace coterie::redis::lua {

@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "base/limits.h"
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "node/ports/redis/merging/merged_limits.h"
 #include "node/ports/redis/merging/refusals.h"
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "base/wire/stretched.h"
 #include "node/ports/redis/commands/subcommands.h"
 #include "node/ports/redis/formats/sentinel_channels.h"

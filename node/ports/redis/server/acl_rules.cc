@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/account_limits.h"
+#include "base/limits/account_limits.h"
 #include "node/accounts/passwords.h"
 #include "node/ports/redis/commands/command.h"
 

@@ -6,7 +6,7 @@
 
 #include "base/codec.h"
 #include "base/hash.h"
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "node/common/shared_settings.h"
 
 namespace coterie::redis {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/hash.h"
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "base/wire/batch.h"
 #include "node/ports/redis/server/eventual.h"
 #include "node/ports/redis/server/merging_requests.h"

@@ -6,7 +6,7 @@
 #include <memory>
 #include <vector>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "node/ports/redis/merging/set_fold.h"
 #include "node/ports/redis/server/routing.h"
 

@@ -5,7 +5,7 @@
 #include <chrono>
 #include <utility>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "node/ports/redis/commands/arguments.h"
 #include "node/ports/redis/formats/request.h"
 #include "node/ports/redis/server/eventual.h"

@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "node/ports/redis/formats/numbers.h"
 
 namespace coterie::redis {

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/env/mailbox.h"
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 
 namespace coterie::redis {
 

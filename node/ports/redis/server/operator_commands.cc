@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "node/accounts/user.h"
 #include "node/ports/redis/commands/subcommands.h"
 #include "node/ports/redis/formats/numbers.h"

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 
 namespace coterie::redis {
 

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "base/hash.h"
-#include "base/redis_limits.h"
-#include "base/transaction_limits.h"
+#include "base/limits/redis_limits.h"
+#include "base/limits/transaction_limits.h"
 #include "base/wire/batch.h"
 #include "base/wire/error_texts.h"
 #include "node/ports/redis/formats/numbers.h"

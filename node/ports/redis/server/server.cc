@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 
 namespace coterie::redis {
 namespace {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/codec.h"
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "node/ports/redis/formats/numbers.h"
 #include "node/ports/redis/formats/reply.h"
 

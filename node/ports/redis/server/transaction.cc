@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "base/text/text.h"
 #include "node/ports/redis/lua/script.h"
 #include "node/ports/redis/merging/refusals.h"

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <utility>
 
-#include "base/index_limits.h"
+#include "base/limits/index_limits.h"
 #include "base/text/base64.h"
 #include "node/ports/rest/formats/answers.h"
 #include "node/ports/rest/formats/json.h"

@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "base/limits/transaction_limits.h"
 #include "base/text/base64.h"
 #include "base/text/text.h"
-#include "base/transaction_limits.h"
 #include "base/wire/merging.h"
 #include "base/wire/merging_limits.h"
 #include "node/ports/rest/formats/json.h"

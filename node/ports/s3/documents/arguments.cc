@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "base/s3_limits.h"
+#include "base/limits/s3_limits.h"
 #include "base/text/base64.h"
 #include "node/ports/s3/index/conditions.h"
 

@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "base/s3_limits.h"
+#include "base/limits/s3_limits.h"
 #include "node/ports/s3/formats/checksums.h"
 #include "node/ports/s3/formats/signature.h"
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/s3_limits.h"
+#include "base/limits/s3_limits.h"
 #include "base/text/base64.h"
 #include "node/ports/s3/formats/checksums.h"
 

@@ -5,7 +5,7 @@
 #include <memory>
 #include <utility>
 
-#include "base/s3_limits.h"
+#include "base/limits/s3_limits.h"
 #include "base/utf8.h"
 
 namespace coterie::s3 {

@@ -1,6 +1,6 @@
 #include "node/ports/s3/index/index.h"
 
-#include "base/s3_limits.h"
+#include "base/limits/s3_limits.h"
 
 namespace coterie::s3 {
 

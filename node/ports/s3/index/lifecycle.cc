@@ -1,6 +1,6 @@
 #include <algorithm>
 
-#include "base/s3_limits.h"
+#include "base/limits/s3_limits.h"
 #include "node/ports/s3/index/locks.h"
 #include "node/ports/s3/index/restore.h"
 #include "node/ports/s3/index/serve.h"

@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "base/s3_limits.h"
+#include "base/limits/s3_limits.h"
 
 namespace coterie::s3 {
 namespace {

@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/s3_limits.h"
+#include "base/limits/s3_limits.h"
 #include "node/ports/s3/index/serve.h"
 #include "node/ports/s3/index/versions.h"
 

@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/s3_limits.h"
+#include "base/limits/s3_limits.h"
 #include "base/wire/file_index.h"
 #include "node/ports/s3/index/lifecycle_rules.h"
 #include "node/ports/s3/index/serve.h"

@@ -1,8 +1,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/limits/s3_limits.h"
 #include "base/planted.h"
-#include "base/s3_limits.h"
 #include "base/wire/file_index.h"
 #include "node/ports/s3/index/restore.h"
 #include "node/ports/s3/index/serve.h"

@@ -5,7 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/s3_limits.h"
+#include "base/limits/s3_limits.h"
 #include "node/ports/s3/formats/json.h"
 #include "node/ports/s3/rights/decision.h"
 

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <string_view>
 
-#include "base/s3_limits.h"
+#include "base/limits/s3_limits.h"
 #include "base/text/name_rules.h"
 #include "base/utf8.h"
 #include "base/wire/feature_bits.h"

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "base/env/transport.h"
-#include "base/s3_limits.h"
+#include "base/limits/s3_limits.h"
 #include "node/common/alarm.h"
 #include "node/common/memory_plan.h"
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/s3_limits.h"
+#include "base/limits/s3_limits.h"
 #include "base/text/name_rules.h"
 #include "base/utf8.h"
 #include "node/config/host_rules.h"

@@ -9,7 +9,7 @@
 
 #include "base/env/clock.h"
 #include "base/env/timers.h"
-#include "base/s3_limits.h"
+#include "base/limits/s3_limits.h"
 #include "base/wire/file_index.h"
 #include "node/common/ring_view.h"
 #include "node/ports/s3/index/calls.h"

@@ -3,7 +3,7 @@
 #include <mutex>
 
 #include "base/instant.h"
-#include "base/s3_limits.h"
+#include "base/limits/s3_limits.h"
 #include "node/common/file_status.h"
 
 namespace coterie::s3 {

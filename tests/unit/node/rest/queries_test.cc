@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/index_limits.h"
+#include "base/limits/index_limits.h"
 #include "base/text/base64.h"
 #include "node/ports/rest/formats/answers.h"
 #include "node/ports/rest/formats/requests.h"

@@ -4,7 +4,7 @@
 
 #include <doctest/doctest.h>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "node/ports/redis/lua/script.h"
 #include "redis_formats/record_roles.h"
 #include "tests/unit/redis/commands/session.h"

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <set>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "node/ports/redis/commands/list.h"
 #include "node/ports/redis/formats/glob.h"
 #include "node/ports/redis/formats/keyspace.h"

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "base/limits/redis_limits.h"
 #include "base/random.h"
-#include "base/redis_limits.h"
 #include "node/ports/redis/commands/command.h"
 #include "node/ports/redis/commands/run.h"
 #include "node/ports/redis/formats/request.h"

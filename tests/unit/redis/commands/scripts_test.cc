@@ -2,7 +2,7 @@
 
 #include <array>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "node/ports/redis/lua/pattern_steps.h"
 #include "redis_formats/record_roles.h"
 #include "tests/unit/redis/commands/session.h"

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "node/ports/redis/merging/key_request.h"
 #include "node/ports/redis/merging/merged_limits.h"
 #include "node/ports/redis/merging/refusals.h"

@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "tests/unit/redis/server/rig.h"
 
 namespace coterie::redis {

@@ -1,6 +1,6 @@
 #include <doctest/doctest.h>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "node/ports/redis/keyless/whole_database.h"
 #include "tests/unit/redis/server/rig.h"
 

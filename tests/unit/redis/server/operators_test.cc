@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "tests/unit/redis/server/rig.h"
 
 using namespace coterie;

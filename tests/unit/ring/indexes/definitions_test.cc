@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "base/index_limits.h"
+#include "base/limits/index_limits.h"
 #include "ring/bucket_entries.h"
 #include "ring/file_store.h"
 #include "ring/succession.h"

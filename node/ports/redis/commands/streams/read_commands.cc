@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/redis_limits.h"
+#include "base/limits/redis_limits.h"
 #include "node/ports/redis/commands/streams/stream_words.h"
 #include "node/ports/redis/formats/request.h"
 
