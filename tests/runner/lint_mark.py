@@ -27,7 +27,9 @@ def code_of(text):
 
 
 def settings_of(config):
-    return [line.strip() for line in config.splitlines() if line.strip()[:1] not in ("", "#")]
+    """Leaves out the header filter: it names every folder, so it changes only when files move."""
+    lines = (line.strip() for line in config.splitlines())
+    return [line for line in lines if line and not line.startswith(("#", "HeaderFilterRegex:"))]
 
 
 def changed_files(commit, first_mark=FIRST_MARK):

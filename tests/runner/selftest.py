@@ -6,6 +6,7 @@ import contextlib
 import io
 import os
 import pathlib
+import re
 import shutil
 import sys
 import tempfile
@@ -199,6 +200,11 @@ class Running(unittest.TestCase):
 
     def test_the_generated_headers_are_found(self):
         self.assertIn("\nstruct ", generated.read("base/wire/messages.h"))
+
+    def test_clang_tidy_reports_on_the_headers_of_every_folder(self):
+        pattern = re.findall(r"^HeaderFilterRegex: '(.*)'$", marks.read(lint_mark.CONFIG), re.M)[0]
+        self.assertEqual([name for name in lint.files(".h") if not re.match(pattern, "/" + name)],
+                         [])
 
     def test_the_paths_of_occasional_tests_exist(self):
         for paths in occasional.TESTS.values():
@@ -490,7 +496,7 @@ class Marks(InRepository):
     def test_other_settings_of_clang_tidy_make_the_clean_files_due(self):
         self.commit({"d.cc": "int d;\n"})
         self.advance()
-        self.write({lint_mark.CONFIG: "# A comment.\nChecks: bugprone-*\n"})
+        self.write({lint_mark.CONFIG: "# A comment.\nChecks: bugprone-*\nHeaderFilterRegex: a\n"})
         self.assertEqual(self.changed(), set())
         self.write({lint_mark.CONFIG: "Checks: misc-*\n"})
         self.assertEqual(self.changed(), {"d.cc"})
