@@ -114,7 +114,7 @@ class Run:
         if real and self.compile(build, build.targets_of(real)):
             self.lanes.begin([test for test in real if not test.needs_releases], scale)
             if mixed := [test for test in real if test.needs_releases]:
-                build_releases()
+                build_releases(build)
                 self.lanes.begin(mixed, scale)
         self.once_built(build, others, lambda: self.lanes.begin(others, scale))
 
@@ -133,9 +133,9 @@ class Run:
         return problem is None
 
 
-def build_releases():
+def build_releases(build):
     """Builds the old nodes, so that no test waits for a compiler. The tests report a failure."""
-    run_limited([sys.executable, "tests/process/releases.py"], os.environ, ".",
+    run_limited([sys.executable, "tests/process/releases.py"], build.environment(), ".",
                 name="old releases: ninja in all", yields=True)
 
 
