@@ -60,8 +60,11 @@ class Lane:
     def begin_jobs(self) -> None:
         while job := next_job(self.waiting, self.running, self.cores(), self.most):
             self.waiting.remove(job)
-            self.running.append(job)
-            threading.Thread(target=self.run, args=(job,)).start()
+            try:
+                threading.Thread(target=self.run, args=(job,)).start()
+                self.running.append(job)
+            except RuntimeError as error:  # the system has no thread left; wait() raises it
+                job.future.set_exception(error)
 
     def run(self, job: Job) -> None:
         try:

@@ -232,6 +232,11 @@ class Scheduling(unittest.TestCase):
         self.assertRaises(ZeroDivisionError, lane.wait)
         self.assertEqual(order, [1, 3, 2, 0])
 
+    def test_a_job_that_gets_no_thread_fails_instead_of_waiting_for_ever(self):
+        with mock.patch.object(threading.Thread, "start", side_effect=RuntimeError):
+            future, = Lane(lambda: 1, 1).add([Job(print, 1)])
+        self.assertRaises(RuntimeError, future.result, 0)
+
     def test_a_slow_machine_shows_in_the_cpu_of_the_tests_that_have_ended(self):
         recorded = costs.Costs({"release: process x": costs.Cost(300, 900)})
         rows = [seconds.Row("release: process x", 1, 630), seconds.Row("release: process y", 1, 99)]
