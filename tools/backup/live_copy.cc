@@ -1,19 +1,73 @@
 #include "tools/backup/live_copy.h"
 
 #include <algorithm>
+#include <chrono>
 #include <map>
 #include <optional>
 #include <set>
+#include <string>
 #include <utility>
+#include <vector>
 
+#include "base/env/posix/system.h"
+#include "base/limits/s3_limits.h"
 #include "base/wire/file_index.h"
+#include "client/client.h"
 #include "client/core/backup_request.h"
 #include "ring/file_store.h"
-#include "tools/backup/file_hold.h"
+#include "tools/backup/pace.h"
 #include "tools/backup/register_copy.h"
 
 namespace coterie::backup {
 namespace {
+
+/// Keeps the file store from erasing garbage. A backup copies the indexes first, and their blocks
+/// later. Meanwhile an object may be deleted, but its blocks must stay.
+class FileHold {
+ public:
+  explicit FileHold(client::Client& client)
+      : client_(client), sort_key_(catalog_hold_mark + to_hex(random_bits())) {}
+
+  FileHold(const FileHold&) = delete;
+  FileHold& operator=(const FileHold&) = delete;
+  /// Gives the hold up. If that fails, the hold lapses by itself.
+  ~FileHold() {
+    (void)apply(
+        {client::Change::remove(sort_key_), client::Change::put(Bytes(catalog_spare_key), "")});
+  }
+
+  [[nodiscard]] Result<void> take() { return store(client::Condition::none()); }
+
+  /// Fails if the hold has lapsed at any time since take().
+  [[nodiscard]] Result<void> renew() { return store(client::Condition::present()); }
+
+  /// Calls renew() if it is time for that.
+  [[nodiscard]] Result<void> keep() {
+    return std::chrono::steady_clock::now() < due_ ? Result<void>() : renew();
+  }
+
+ private:
+  [[nodiscard]] Result<void> store(const client::Condition& condition) {
+    due_ = std::chrono::steady_clock::now() + limits::s3_hold_time / 10;
+    const auto applied = patiently([&] {
+      return apply({client::Change::put(sort_key_, "", limits::s3_hold_time).when(condition),
+                    client::Change::remove(Bytes(catalog_spare_key))});
+    });
+    if (!applied) return std::unexpected(applied.error());
+    if (applied->is_applied) return {};
+    return fail(ErrorCode::refused,
+                "the backup stood still for too long, so blocks of its files may have been erased");
+  }
+
+  [[nodiscard]] Result<client::Applied> apply(std::vector<client::Change> changes) {
+    return client_.apply(
+        client::Batch{std::string(file_index_name), Bytes(catalog_key), std::move(changes)});
+  }
+
+  client::Client& client_;
+  Bytes sort_key_;
+  std::chrono::steady_clock::time_point due_;
+};
 
 class LiveSource final : public CopySource {
  public:

@@ -1,9 +1,14 @@
 // The commands `lock` and `elect`.
 
 #include <fcntl.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/types.h>
+#include <sys/wait.h>
 #include <termios.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <cerrno>
@@ -13,18 +18,98 @@
 #include <string>
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include "base/env/posix/file_descriptor.h"
 #include "base/env/posix/system.h"
 #include "client/lock.h"
 #include "client/results.h"
 #include "tools/coterie/commands.h"
-#include "tools/coterie/guarded_program.h"
+#include "tools/coterie/guard_process.h"
 #include "tools/coterie/process_tree.h"
 #include "tools/repeat.h"
 
 namespace coterie::tool {
 namespace {
+
+/// A program that runs under a lock, as the command sees it. guard_process.h explains the parts.
+class GuardedProgram {
+ public:
+  /// Starts the guard, but not yet the program. Create this object before the lock, so that the
+  /// guard inherits none of the lock's connections.
+  explicit GuardedProgram(const std::vector<std::string>& words)
+      : strangers_(children_of(getpid())) {
+    std::array<int, 2> ends{};
+    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0) return;
+    // If the caller has left SIGCHLD ignored, the kernel discards exit codes.
+    std::signal(SIGCHLD, SIG_DFL);
+    // If the guard is killed, its children become children of this process.
+    prctl(PR_SET_CHILD_SUBREAPER, 1);
+    sigset_t all;
+    sigset_t before;
+    sigfillset(&all);
+    pthread_sigmask(SIG_SETMASK, &all, &before);
+    guard_ = fork();
+    if (guard_ == 0) {
+      close(ends[0]);
+      become_guard(ends[1], words, before);
+    }
+    pthread_sigmask(SIG_SETMASK, &before, nullptr);
+    close(ends[1]);
+    link_ = ends[0];
+  }
+
+  GuardedProgram(const GuardedProgram&) = delete;
+  GuardedProgram& operator=(const GuardedProgram&) = delete;
+  ~GuardedProgram() {
+    if (link_ >= 0) close(link_);
+    if (has_guard()) waitpid(guard_, nullptr, 0);
+  }
+
+  /// Returns false if the system has refused to start the guard.
+  [[nodiscard]] bool has_guard() const { return guard_ > 0; }
+  /// Sends an order to the guard. Any thread and any signal handler may call this.
+  void tell(const GuardOrder& order) const {
+    const int error = errno;
+    send(link_, &order, sizeof order, MSG_NOSIGNAL | MSG_DONTWAIT);
+    errno = error;
+  }
+
+  /// Waits until the program and all processes that it has started have ended. The exit code
+  /// follows the shell: 128 plus the number of a signal, 127 if the program was not found, and 126
+  /// if it cannot be run.
+  [[nodiscard]] GuardReport wait() {
+    GuardReport report;
+    ssize_t size = 0;
+    // ECONNRESET only says that the guard has left orders unread. Its report may still follow.
+    do {
+      size = recv(link_, &report, sizeof report, 0);
+    } while (size < 0 && (errno == EINTR || errno == ECONNRESET));
+    waitpid(std::exchange(guard_, -1), nullptr, 0);
+    if (size > 0) return report;
+    kill_orphans();
+    std::fprintf(stderr, "coterie: the program is ended, because its lock-guard was killed\n");
+    return {.exit_code = 128 + SIGKILL};
+  }
+
+ private:
+  void kill_orphans() const {
+    while (sees_children()) {
+      auto orphans = children_of(getpid());
+      std::erase_if(orphans,
+                    [this](pid_t each) { return std::ranges::count(strangers_, each) > 0; });
+      if (orphans.empty()) return;
+      signal_trees(orphans, SIGKILL);
+      std::this_thread::sleep_for(std::chrono::milliseconds(5));
+      for (const pid_t orphan : orphans) waitpid(orphan, nullptr, WNOHANG);
+    }
+  }
+
+  int link_ = -1;
+  pid_t guard_ = -1;
+  /// The children that this process had before, for example from a shell's `> >(tee log)`.
+  std::vector<pid_t> strangers_;
+};
 
 // These are global, because signal handlers can reach only global variables.
 std::atomic<const GuardedProgram*> signalled_program = nullptr;

@@ -1,19 +1,28 @@
 // The commands `import --follow` and `import kafka://`.
 
+#include <fcntl.h>
+#include <unistd.h>
+
 #include <algorithm>
+#include <cerrno>
 #include <cstdio>
 #include <filesystem>
+#include <string>
+#include <vector>
 
+#include "base/env/posix/file_descriptor.h"
 #include "base/env/posix/system.h"
 #include "tools/coterie/bulk/summary.h"
-#include "tools/coterie/collect/rejects.h"
+#include "tools/coterie/collect/source.h"
 #include "tools/coterie/collect/sources.h"
 #include "tools/coterie/collect/store_items.h"
 #include "tools/coterie/commands.h"
 #include "tools/coterie/connect.h"
+#include "tools/coterie/files/excerpt.h"
 #include "tools/coterie/files/system_calls.h"
 #include "tools/coterie/interruption.h"
 #include "tools/coterie/kafka/kafka_options.h"
+#include "tools/coterie/outage.h"
 #include "tools/coterie/output.h"
 #include "tools/coterie/redis_keys.h"
 
@@ -99,6 +108,58 @@ Exit complain_of_file(const Arguments& arguments, Error error, const Patience& p
   if (error.code == ErrorCode::io) error.code = ErrorCode::invalid_argument;
   return complain(arguments, error);
 }
+
+/// Keeps the input that cannot be stored: in the file of --rejects, or else on standard error.
+class Rejects {
+ public:
+  /// `path` may be empty.
+  [[nodiscard]] static Result<Rejects> open(const std::string& path) {
+    Rejects out;
+    if (path.empty()) return out;
+    out.path_ = path;
+    out.file_ =
+        FileDescriptor(::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640));
+    if (!out.file_.is_open()) return cannot("open " + path);
+    return out;
+  }
+
+  /// Reports the items that have a problem. Their text is durable in the file after a success, and
+  /// is on standard error after a failure. A command that follows waits for room on the disk.
+  [[nodiscard]] Result<void> keep(const std::vector<Item>& items, const Patience& patience) {
+    Bytes texts;
+    for (const Item& item : items) {
+      if (!item.problem.empty()) texts += item.text;
+    }
+    std::string_view rest = texts;
+    const auto write = [&]() -> Result<void> {
+      rest.remove_prefix(write_until_error(file_.get(), rest));
+      return rest.empty() ? Result<void>() : cannot("write to " + path_);
+    };
+    const bool writes = file_.is_open() && !texts.empty();
+    Result<void> written;
+    if (writes) {
+      written = is_regular_file(file_.get()) ? Outage(path_, patience).outlast(write)
+                                             : write_to_pipe(file_.get(), path_, texts, patience);
+    }
+    // fsync() fails with EINVAL for a pipe or a device.
+    if (writes && written && ::fsync(file_.get()) != 0 && errno != EINVAL) {
+      written = cannot("write to " + path_);
+    }
+    for (const Item& item : items) {
+      if (item.problem.empty()) continue;
+      const bool is_kept = file_.is_open() && written;
+      std::string_view line = item.text;
+      if (line.ends_with('\n')) line.remove_suffix(1);
+      tell(item.place + ": " + printable(item.problem) +
+           (is_kept ? ". Kept in " + path_ : ". Not stored: " + printable(line, "\t")));
+    }
+    return written;
+  }
+
+ private:
+  std::string path_;
+  FileDescriptor file_;
+};
 
 /// Moves the items of a source into the bucket, one batch after another.
 struct Collector {

@@ -16,10 +16,10 @@
 #include "tools/coterie/interruption.h"
 #include "tools/coterie/moving/cluster_access.h"
 #include "tools/coterie/moving/key_writer.h"
-#include "tools/coterie/moving/library_writer.h"
 #include "tools/coterie/moving/merging_keys.h"
 #include "tools/coterie/moving/redis_url.h"
 #include "tools/coterie/moving/report.h"
+#include "tools/coterie/moving/server.h"
 #include "tools/coterie/moving/server_keys.h"
 #include "tools/coterie/output.h"
 
@@ -27,6 +27,94 @@ namespace coterie::tool {
 namespace {
 
 using redis::Saved;
+
+/// Returns the name in a first line such as "#!lua name=shop".
+Bytes name_of_library(const Bytes& code) {
+  const Bytes line = code.substr(0, code.find('\n'));
+  const std::size_t begin = line.find('=') + 1;
+  return line.substr(begin, line.find_first_of(" \t\r", begin) - begin);
+}
+
+/// Loads the libraries of an import into a cluster, or only checks that they fit.
+class LibraryWriter {
+ public:
+  struct Options {
+    bool overwrites = false;  ///< if false, a library that exists keeps its code
+    bool is_dry_run = false;
+  };
+
+  /// In a dry run, `cluster` may be null.
+  LibraryWriter(Server* cluster, const Options& options, KeyTally& tally)
+      : cluster_(cluster), options_(options), tally_(tally) {}
+
+  /// A library that is refused is only counted. An error means that nothing more can be written.
+  [[nodiscard]] Result<void> add(const redis::Saved& saved) {
+    if (tally_.leaves_out(saved)) return {};
+    if (auto good = read_existing(); !good) return good;
+    const Bytes name = name_of_library(saved.key);
+    const auto found = codes_.find(name);
+    const bool is_new = found == codes_.end() || found->second != saved.key;
+    std::string problem = is_new ? objection_to(name, saved.key) : "";
+    if (is_new && problem.empty() && !options_.is_dry_run) {
+      const auto answer =
+          cluster_->ask(options_.overwrites ? Words{"FUNCTION", "LOAD", "REPLACE", saved.key}
+                                            : Words{"FUNCTION", "LOAD", saved.key});
+      if (!answer) return std::unexpected(answer.error());
+      const bool is_own =
+          answer->is_repeat && answer->text.starts_with("ERR Library '" + name + "'");
+      if (answer->is_error() && !is_own) problem = answer->text;
+    }
+    if (problem.empty()) {
+      codes_[name] = saved.key;
+      ++tally_.libraries;
+    } else {
+      tally_.complain(saved, problem);
+    }
+    return {};
+  }
+
+ private:
+  Result<void> read_existing() {
+    if (std::exchange(knows_existing_, true) || cluster_ == nullptr) return {};
+    const auto all = cluster_->ask({"FUNCTION", "LIST", "WITHCODE"});
+    if (!all) return std::unexpected(all.error());
+    if (all->is_error()) refusal_ = all->text;
+    for (const Answer& library : all->items) {
+      codes_[library.field("library_name").text] = library.field("library_code").text;
+    }
+    return {};
+  }
+
+  /// Returns the reason why the library cannot be imported. The result is empty if it can be.
+  [[nodiscard]] std::string objection_to(const Bytes& name, const Bytes& code) const {
+    if (!refusal_.empty()) return refusal_;
+    if (codes_.contains(name) && !options_.overwrites) {
+      return "the cluster has other code under this name; --overwrite replaces it";
+    }
+    if (code.size() > limits::redis_script_bytes) {
+      return "a library may have at most " + std::to_string(limits::redis_script_bytes >> 10) +
+             " KiB";
+    }
+    std::size_t count = 1;
+    std::size_t bytes = name.size() + code.size();
+    for (const auto& [other, text] : codes_) {
+      if (other == name) continue;
+      ++count;
+      bytes += other.size() + text.size();
+    }
+    if (count <= limits::redis_libraries && bytes <= limits::redis_library_bytes) return {};
+    return "a cluster may have at most " + std::to_string(limits::redis_libraries) +
+           " libraries, with " + std::to_string(limits::redis_library_bytes >> 20) +
+           " MiB together";
+  }
+
+  Server* cluster_;
+  Options options_;
+  KeyTally& tally_;
+  bool knows_existing_ = false;
+  std::string refusal_;           // the error with which the cluster has answered FUNCTION LIST
+  std::map<Bytes, Bytes> codes_;  // the libraries of the cluster, by name
+};
 
 /// The source of an import: an RDB file or a server.
 class Origin {
