@@ -73,20 +73,22 @@ Result<void> clear_plain_entries(Table& table, std::span<const Bucket> buckets) 
                       "was changed");
     }
   }
-  const auto erase = [&] {
+  // with_salvage() would hide whether the salvage has failed. A table that cannot be salvaged
+  // reports new losses for ever, so this loop must end then.
+  for (;;) {
     // A scan fails until the losses are taken. They stay stored for the store's recovery.
     (void)table.take_losses();
-    return erase_dropped_entries(table, buckets);
-  };
-  for (;;) {
-    auto done = with_salvage(table, erase);
+    auto done = erase_dropped_entries(table, buckets);
     if (done || done.error().code != ErrorCode::corrupt) return done;
+    const auto mended = table.salvage();
     // The erasure's own commits may have salvaged the file.
-    if (table.has_new_losses()) continue;
+    if (mended && (*mended || table.has_new_losses())) continue;
+    if (!mended && mended.error().code != ErrorCode::corrupt)
+      return std::unexpected(mended.error());
     return fail(ErrorCode::invalid_argument,
                 "storage.key_file is set, but readable terms of a dropped index may remain in a "
                 "damaged part of the table: " +
-                    done.error().message +
+                    (mended ? done.error() : mended.error()).message +
                     ". Start this node without the key, and run `cluster-admin compact` first");
   }
 }

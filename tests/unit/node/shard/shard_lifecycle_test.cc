@@ -138,6 +138,45 @@ TEST_CASE("the first key erases the entries of dropped indexes whose progress is
   CHECK(table.get(Space::hints, entry(2)).value().has_value());
 }
 
+TEST_CASE("the first key is refused if the table cannot be salvaged") {
+  /// Behaves like a RunTable that is beyond repair, on a node whose data has other copies.
+  struct BrokenTable final : Table {
+    static std::unexpected<Error> damage() { return fail(ErrorCode::corrupt, "a bad block"); }
+    Result<void> commit(std::span<const Entry>, std::optional<LogPosition>) override {
+      return damage();
+    }
+    Result<LogPosition> position() const override { return damage(); }
+    Result<std::optional<BytesView>> get(Space, BytesView) const override { return damage(); }
+    Result<std::shared_ptr<const PinnedTable>> pin() const override { return damage(); }
+    Result<void> scan_in(ScanOrder, Space, BytesView, BytesView,
+                         const Store::Visitor&) const override {
+      return damage();
+    }
+    Result<void> scan_apart(Space, BytesView, BytesView, const Store::Visitor&) const override {
+      return damage();
+    }
+    Result<void> look_up_apart(std::span<const Entry>, const OnFound&) const override {
+      return damage();
+    }
+    bool touch(Wanted&, const OnTouched&) const override { return false; }
+    void end_read() override {}
+    std::uint64_t used_bytes() const override { return 0; }
+    std::uint64_t free_bytes() const override { return 0; }
+    // The bound turns an endless loop into a failed check.
+    bool has_new_losses() const override { return salvages < 10; }
+    Result<bool> salvage() override {
+      ++salvages;
+      return damage();
+    }
+
+    int salvages = 0;
+  } table;
+  const auto cleared = queries::clear_plain_entries(table, {});
+  REQUIRE_FALSE(cleared);
+  CHECK(cleared.error().code == ErrorCode::invalid_argument);
+  CHECK(table.salvages == 1);
+}
+
 TEST_CASE("a shard that is told to end before it has begun never serves") {
   Disk disk;
   Run run(disk);
