@@ -327,7 +327,7 @@ std::vector<Wanted> HeldCopies::wanted_by_tend() const {
   }
   const auto next = left_.next_to_erase();
   if (!next) return {};
-  return {page_to_erase(range(*next))};
+  return {left_.next_page(*next, range(*next))};
 }
 
 HeldCopies::Tended HeldCopies::tend() {

@@ -35,6 +35,10 @@ std::optional<PartitionId> LeftCopies::next_to_erase() const {
   return next == left_.end() ? std::nullopt : std::optional(next->first);
 }
 
+Wanted LeftCopies::next_page(PartitionId partition, const KeyRange& range) const {
+  return page_to_erase(range, left_.at(partition).next_key);
+}
+
 Result<void> LeftCopies::erase_some(PartitionId partition, const KeyRange& range) {
   std::vector<Write> writes;
   const auto next = erase_page(store_, page_to_erase(range), writes);
@@ -44,6 +48,7 @@ Result<void> LeftCopies::erase_some(PartitionId partition, const KeyRange& range
     writes.push_back({.space = Space::meta, .key = replica::fence_state_key(partition)});
   }
   if (auto done = writer_.write(writes); !done) return std::unexpected(done.error());
+  left_.at(partition).next_key = *next;
   if (!is_last) return {};
   (void)store_.clear_damage(partition);
   left_.erase(partition);

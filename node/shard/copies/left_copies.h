@@ -39,6 +39,8 @@ class LeftCopies {
   void allow_erasing(PartitionId partition) { left_.at(partition).may_be_erased = true; }
   /// Returns the first partition whose records may be erased, or nullopt if there is none.
   [[nodiscard]] std::optional<PartitionId> next_to_erase() const;
+  /// Describes the records that the next call of erase_some() erases.
+  [[nodiscard]] Wanted next_page(PartitionId partition, const KeyRange& range) const;
   /// Erases one batch of the partition's records. After the last batch, it also erases the fence
   /// and forgets the partition. `range` is the whole partition. Errors: those of the store.
   [[nodiscard]] Result<void> erase_some(PartitionId partition, const KeyRange& range);
@@ -47,6 +49,8 @@ class LeftCopies {
   struct Left {
     std::optional<Generation> purged;
     bool may_be_erased = false;
+    /// Reading ahead begins here, because the table keeps erased records until a checkpoint.
+    Bytes next_key;
   };
 
   Store& store_;

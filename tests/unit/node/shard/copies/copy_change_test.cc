@@ -4,11 +4,13 @@
 #include <doctest/doctest.h>
 
 #include <memory>
+#include <string>
 #include <utility>
 #include <vector>
 
 #include "node/replica/fence_state.h"
 #include "node/shard/copies/local_copies.h"
+#include "storage/engine/shard_trees.h"
 #include "storage/fakes/memory_store.h"
 #include "storage/records/key.h"
 #include "storage/records/record.h"
@@ -158,6 +160,28 @@ TEST_CASE("a full node gives its copy away and has room again") {
   owner.store.sync();
   owner.tend();
   CHECK(owner.records() == 0);
+}
+
+TEST_CASE("the erasure of an old copy reads ahead behind the records that it has erased") {
+  World world;
+  Side owner(world.leaving);
+  owner.start(world.stable);
+  const auto key_of = [&](std::size_t i) { return world.key + std::to_string(100'000 + i); };
+  for (std::size_t i = 0; i <= limits::batch_writes; ++i) {
+    Write write{.key = key_of(i), .value = encode_record(key_of(i), Record{})};
+    write.new_leaf_hash = stored_leaf_hash(write.key, *write.value);
+    REQUIRE(owner.store.append({&write, 1}));
+  }
+  const auto cut = stepped(world.open, Step::cut_over);
+  for (const auto& epoch : {world.open, cut, stepped(cut, Step::finish)}) {
+    owner.hear(epoch);
+    owner.store.sync();
+  }
+  REQUIRE(owner.held->tend() == HeldCopies::Tended::more);
+  const auto pages = owner.held->wanted_by_tend();
+  REQUIRE(pages.size() == 1);
+  CHECK(pages[0].key > key_of(limits::batch_writes - 1));
+  CHECK(pages[0].key <= key_of(limits::batch_writes));
 }
 
 TEST_CASE("a new owner takes writes, and nobody reads there, until the change is cut over") {
