@@ -149,6 +149,10 @@ def sample(changes):
 
 
 class Rules(unittest.TestCase):
+    def setUp(self):
+        # The exceptions name files of the real tree.
+        self.enterContext(mock.patch.dict(table.HEAVY_EXCEPTIONS, clear=True))
+
     def test_every_rule_has_a_sample(self):
         self.assertEqual({rule.__name__ for rule in rules.RULES}, set(BAD))
         self.assertEqual([name for name, samples in BAD.items() if not samples],
