@@ -63,6 +63,7 @@ class LocalCut(unittest.TestCase):
         self.assertIn("4 nodes. Leave out --sites", self.local("start --sites east=2,west=1", 1))
 
         self.assertEqual(self.local("heal")["cut"], [])
+        self.assertNotEqual(self.alive_for(1), [1, 2])
         # A rumour from the time of the cut can still arrive, until its subject refutes it.
         wait_until(lambda: len(self.alive_for(1)) == 4, "the east sees the west")
         both = self.tool(1, f"get ann --r each --json {east}")[1]
