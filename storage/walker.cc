@@ -1,6 +1,5 @@
 #include "storage/walker.h"
 
-#include <algorithm>
 #include <cstddef>
 #include <utility>
 
@@ -27,22 +26,19 @@ Result<Bytes> walk_page(const Store& store, const Wanted& page, const PageVisito
 
 Walker::Walker(const Parts& parts, std::function<void()> on_wake,
                std::optional<Duration> retry_pause)
-    : parts_(parts), on_wake_(std::move(on_wake)), retry_pause_(retry_pause) {}
+    : parts_(parts),
+      retry_pause_(retry_pause),
+      alarm_(parts.clock, parts.timers, [this, wake = std::move(on_wake)] {
+        cancel();
+        wake();
+      }) {}
 
 void Walker::wake_by(Instant at) {
-  if (at >= due_ || is_reading_ahead() || lifeline_.is_cut()) return;
-  cancel();
-  due_ = at;
-  const Instant now = parts_.clock.now();
-  timer_ = parts_.timers.start(std::max(at, now) - now, [this] {
-    timer_ = {};
-    cancel();
-    on_wake_();
-  });
+  if (at != Instant::max() && !is_reading_ahead() && !lifeline_.is_cut()) alarm_.set(at);
 }
 
 void Walker::wake_after(Duration pause) {
-  if (due_ == Instant::max()) wake_by(parts_.clock.now() + pause);
+  if (!alarm_.is_running()) wake_by(parts_.clock.now() + pause);
 }
 
 void Walker::read_ahead(std::vector<Wanted> pages, std::move_only_function<void()> step) {
@@ -65,8 +61,7 @@ void Walker::read_ahead(std::vector<Wanted> pages, std::move_only_function<void(
 }
 
 void Walker::cancel() {
-  if (timer_ != TimerId{}) parts_.timers.cancel(std::exchange(timer_, {}));
-  due_ = Instant::max();
+  alarm_.cancel();
   step_ = nullptr;
 }
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/env/alarm.h"
 #include "base/env/clock.h"
 #include "base/env/timers.h"
 #include "base/error.h"
@@ -50,9 +51,6 @@ class Walker {
   /// Any other walk waits for its pages without a limit, and reads them on the loop if refused.
   explicit Walker(const Parts& parts, std::function<void()> on_wake = {},
                   std::optional<Duration> retry_pause = {});
-  Walker(const Walker&) = delete;
-  Walker& operator=(const Walker&) = delete;
-  ~Walker() { cancel(); }
 
   /// Calls `on_wake` at the time `at`, unless an earlier call is scheduled. Does nothing while a
   /// step waits for its pages, because that step schedules the next one.
@@ -70,10 +68,8 @@ class Walker {
 
  private:
   const Parts parts_;
-  const std::function<void()> on_wake_;
   const std::optional<Duration> retry_pause_;
-  TimerId timer_;
-  Instant due_ = Instant::max();
+  Alarm alarm_;
   std::move_only_function<void()> step_;
   std::uint64_t reads_ = 0;  // numbers the reads, so that a late one starts no step
   Lifeline lifeline_;

@@ -33,9 +33,7 @@ struct Reader::Pass {
 Reader::Reader(std::unique_ptr<Cluster> cluster, FeedOptions options, Random random)
     : cluster_(std::move(cluster)), options_(std::move(options)), random_(random) {}
 
-Reader::~Reader() {
-  cluster_->timers().cancel(timer_);
-}
+Reader::~Reader() = default;
 
 void Reader::open(Callback<bool> done) {
   opened_ = std::move(done);
@@ -51,15 +49,7 @@ void Reader::next(std::chrono::milliseconds at_most, Callback<FeedPage> done) {
 }
 
 void Reader::wake(Duration after) {
-  const Instant at = cluster_->clock().now() + after;
-  if (timer_at_ <= at) return;
-  Timers& timers = cluster_->timers();
-  timers.cancel(timer_);
-  timer_at_ = at;
-  timer_ = timers.start(after, [this] {
-    timer_at_ = Instant::max();
-    look();
-  });
+  alarm_.set(cluster_->clock().now() + after);
 }
 
 void Reader::look() {

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "base/env/alarm.h"
 #include "base/random.h"
 #include "client/feed/cluster.h"
 #include "client/feed_events.h"
@@ -17,8 +18,6 @@ namespace coterie::client::feed {
 class Reader {
  public:
   Reader(std::unique_ptr<Cluster> cluster, FeedOptions options, Random random);
-  Reader(const Reader&) = delete;
-  Reader& operator=(const Reader&) = delete;
   /// Does not call the callback that waits.
   ~Reader();
 
@@ -49,8 +48,7 @@ class Reader {
   Callback<bool> opened_;
   Callback<FeedPage> waiting_;
   Instant until_;
-  TimerId timer_;
-  Instant timer_at_ = Instant::max();
+  Alarm alarm_{cluster_->clock(), cluster_->timers(), [this] { look(); }};
   Instant next_ring_look_;
   std::optional<Instant> doubts_ring_since_;
 };

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "node/common/alarm.h"
+#include "base/env/alarm.h"
 #include "node/common/port.h"
 #include "node/eviction/cache.h"
 #include "node/eviction/cleanup.h"

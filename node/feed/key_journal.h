@@ -9,8 +9,8 @@
 #include <optional>
 #include <vector>
 
+#include "base/env/alarm.h"
 #include "base/wire/messages_redis.h"
-#include "node/common/alarm.h"
 #include "node/feed/changed_records.h"
 #include "ring/epoch.h"
 #include "storage/store.h"

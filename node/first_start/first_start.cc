@@ -10,10 +10,10 @@
 #include <utility>
 
 #include "base/backoff.h"
+#include "base/env/alarm.h"
 #include "base/lifeline.h"
 #include "base/wire/file_index.h"
 #include "node/accounts/passwords.h"
-#include "node/common/alarm.h"
 #include "node/ports/s3/index/calls.h"
 #include "node/shard/shard.h"
 #include "ring/file_store.h"

@@ -4,8 +4,8 @@
 #include <functional>
 #include <map>
 
+#include "base/env/alarm.h"
 #include "base/env/transport.h"
-#include "node/common/alarm.h"
 
 namespace coterie {
 

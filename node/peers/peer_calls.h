@@ -6,10 +6,10 @@
 #include <map>
 #include <span>
 
+#include "base/env/alarm.h"
 #include "base/env/timers.h"
 #include "base/wire/codec.h"
 #include "base/wire/site_limits.h"
-#include "node/common/alarm.h"
 #include "node/peers/peer_links.h"
 #include "node/peers/relays.h"
 #include "node/transfer/throttle.h"

@@ -9,9 +9,9 @@
 #include <memory>
 #include <vector>
 
+#include "base/env/alarm.h"
 #include "base/lifeline.h"
 #include "base/wire/messages_redis.h"
-#include "node/common/alarm.h"
 #include "node/peers/connections.h"
 #include "node/peers/peer_calls.h"
 

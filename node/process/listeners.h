@@ -4,13 +4,13 @@
 #include <memory>
 #include <vector>
 
+#include "base/env/alarm.h"
 #include "base/env/uv/uv_datagrams.h"
 #include "base/env/uv/uv_listener.h"
 #include "base/env/uv/uv_loop.h"
 #include "base/env/uv/uv_transport.h"
 #include "base/env/worker.h"
 #include "base/log.h"
-#include "node/common/alarm.h"
 #include "node/config/config.h"
 #include "node/process/descriptor_watch.h"
 #include "node/process/lifecycle.h"

@@ -9,10 +9,10 @@
 #include <utility>
 #include <vector>
 
+#include "base/env/alarm.h"
 #include "base/env/clock.h"
 #include "base/env/timers.h"
 #include "base/wire/codec.h"
-#include "node/common/alarm.h"
 #include "node/coordinator/common/outbox.h"
 #include "node/peers/peer_links.h"
 #include "node/service/owned_messages.h"

@@ -5,10 +5,10 @@
 #include <functional>
 #include <memory>
 
+#include "base/env/alarm.h"
 #include "base/env/worker.h"
 #include "base/lifeline.h"
 #include "base/random.h"
-#include "node/common/alarm.h"
 #include "node/registers/transactions/large_change.h"
 #include "node/service/local_client.h"
 

@@ -8,9 +8,9 @@
 #include <variant>
 #include <vector>
 
+#include "base/env/alarm.h"
 #include "base/env/turns.h"
 #include "base/random.h"
-#include "node/common/alarm.h"
 #include "node/coordinator/common/slab.h"
 #include "node/service/change_numbers.h"
 #include "node/service/client_protocol.h"

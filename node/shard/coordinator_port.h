@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/env/alarm.h"
 #include "base/wire/codec.h"
-#include "node/common/alarm.h"
 #include "node/common/clamped_clock.h"
 #include "node/common/ring_view.h"
 #include "node/coordinator/common/outbox.h"

@@ -29,7 +29,7 @@ bool Drain::is_over() const {
 
 void Drain::look() {
   if (is_over()) return std::exchange(done_, nullptr)();
-  timer_ = parts_.timers.start(look_again, [this] { look(); });
+  alarm_.start(look_again);
 }
 
 }  // namespace coterie

@@ -2,6 +2,7 @@
 
 #include <functional>
 
+#include "base/env/alarm.h"
 #include "base/env/clock.h"
 #include "base/env/timers.h"
 #include "base/instant.h"
@@ -19,9 +20,6 @@ class Drain {
   };
 
   explicit Drain(Parts parts) : parts_(std::move(parts)) {}
-  Drain(const Drain&) = delete;
-  Drain& operator=(const Drain&) = delete;
-  ~Drain() { parts_.timers.cancel(timer_); }
 
   /// Calls `done` once, when the shard is idle or after the timeout limits::drain_most, whichever
   /// comes first. Call start() only once.
@@ -33,7 +31,7 @@ class Drain {
 
   Parts parts_;
   Instant since_;
-  TimerId timer_;
+  Alarm alarm_{parts_.timers, [this] { look(); }};
   std::move_only_function<void()> done_;
 };
 

@@ -7,9 +7,9 @@
 #include <map>
 #include <unordered_map>
 
+#include "base/env/alarm.h"
 #include "base/env/clock.h"
 #include "base/ids.h"
-#include "node/common/alarm.h"
 
 namespace coterie {
 

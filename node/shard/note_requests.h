@@ -3,9 +3,9 @@
 #include <cstdint>
 #include <vector>
 
+#include "base/env/alarm.h"
 #include "base/wire/frame.h"
 #include "base/wire/messages_feed.h"
-#include "node/common/alarm.h"
 #include "node/common/clamped_clock.h"
 #include "node/feed/note_logs.h"
 #include "node/peers/connections.h"

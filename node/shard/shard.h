@@ -7,13 +7,13 @@
 #include <string>
 #include <vector>
 
+#include "base/env/alarm.h"
 #include "base/env/clock.h"
 #include "base/env/timers.h"
 #include "base/env/transport.h"
 #include "base/env/turns.h"
 #include "base/log.h"
 #include "base/random.h"
-#include "node/common/alarm.h"
 #include "node/common/clamped_clock.h"
 #include "node/common/memory_plan.h"
 #include "node/common/port.h"

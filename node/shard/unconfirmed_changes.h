@@ -5,9 +5,9 @@
 #include <map>
 
 #include "base/bytes.h"
+#include "base/env/alarm.h"
 #include "base/env/clock.h"
 #include "base/ids.h"
-#include "node/common/alarm.h"
 
 namespace coterie {
 

@@ -6,11 +6,11 @@
 #include <functional>
 #include <utility>
 
+#include "base/env/alarm.h"
 #include "base/env/timers.h"
 #include "base/instant.h"
 #include "storage/engine/checkpointer.h"
 #include "storage/engine/shard_data.h"
-#include "storage/single_timer.h"
 #include "storage/store.h"
 
 namespace coterie {
@@ -83,7 +83,7 @@ class CheckpointSchedule {
   const Options options_;
   // The limit of an overlay, as fit_to_room() has set it.
   std::size_t most_bytes_ = options_.overlay_bytes;
-  SingleTimer age_timer_;
+  Alarm age_timer_;
   bool is_overdue_ = false;
   bool held_writers_ = false;
   bool may_hold_ = true;

@@ -4,13 +4,13 @@
 #include <memory>
 #include <optional>
 
+#include "base/env/alarm.h"
 #include "base/env/timers.h"
 #include "base/env/worker.h"
 #include "base/error.h"
 #include "base/instant.h"
 #include "base/lifeline.h"
 #include "storage/engine/checkpoint_parts.h"
-#include "storage/single_timer.h"
 #include "storage/table/table.h"
 
 namespace coterie {
@@ -31,8 +31,6 @@ class Checkpointer {
     std::function<std::vector<LoggedValue>()> logged_values;
   };
   Checkpointer(Worker& worker, Timers& timers, const Options& options, Handler on_progress);
-  Checkpointer(const Checkpointer&) = delete;
-  Checkpointer& operator=(const Checkpointer&) = delete;
 
   /// Takes ownership of the data for the next checkpoint. Until the data is in the table, reads
   /// find it in frozen(). Call this only if frozen() is null or can_join() is true.
@@ -82,7 +80,7 @@ class Checkpointer {
   LogPosition frozen_through_;  // the position of the last append in frozen_
   double progress_ = 0;
   bool in_flight_ = false;
-  SingleTimer retry_timer_;
+  Alarm retry_timer_;
   std::optional<Error> full_;
   std::optional<Error> failure_;
   LogPosition synced_;

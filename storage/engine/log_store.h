@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/env/alarm.h"
 #include "storage/engine/checkpoint_schedule.h"
 #include "storage/engine/checkpointer.h"
 #include "storage/engine/damaged_partitions.h"
@@ -20,7 +21,6 @@
 #include "storage/engine/table_room.h"
 #include "storage/engine/value_upkeep.h"
 #include "storage/log/committer.h"
-#include "storage/single_timer.h"
 #include "storage/store.h"
 #include "storage/walker.h"
 
@@ -188,9 +188,9 @@ class LogStore final : public Store {
   std::function<void()> handler_;
   News told_;  // the store's state when the progress handler was last called
   Marks marks_;
-  mutable SingleTimer turn_end_;
-  SingleTimer room_timer_;
-  SingleTimer close_timer_;
+  mutable Alarm turn_end_;
+  Alarm room_timer_;
+  Alarm close_timer_;
   Closing closing_;
 };
 

@@ -4,11 +4,11 @@
 #include <memory>
 #include <string>
 
+#include "base/env/alarm.h"
 #include "base/env/timers.h"
 #include "base/env/worker.h"
 #include "base/lifeline.h"
 #include "storage/engine/log_store_options.h"
-#include "storage/single_timer.h"
 #include "storage/store.h"
 #include "storage/table/table.h"
 
@@ -51,7 +51,7 @@ class Compactor {
   Compaction status_;
   CompactionTurn turn_;
   bool is_cancelled_ = false;
-  SingleTimer timer_;
+  Alarm timer_;
   Lifeline lifeline_;
 };
 
@@ -66,8 +66,6 @@ class Merger {
     std::function<void()> compact;
   };
   Merger(const LogStoreParts& parts, const Compactor& compactor, Duration retry, Hooks hooks);
-  Merger(const Merger&) = delete;
-  Merger& operator=(const Merger&) = delete;
 
   /// Begins a step if the table wants one. This is cheap enough for each turn of the loop.
   void look();
@@ -85,8 +83,8 @@ class Merger {
   const Hooks hooks_;
   bool is_busy_ = false;
   std::string trouble_;
-  SingleTimer pause_;
-  SingleTimer conversion_timer_;
+  Alarm pause_;
+  Alarm conversion_timer_;
   Lifeline lifeline_;
 };
 

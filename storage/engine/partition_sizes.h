@@ -7,12 +7,12 @@
 #include <set>
 #include <vector>
 
+#include "base/env/alarm.h"
 #include "base/lifeline.h"
 #include "storage/engine/checkpointer.h"
 #include "storage/engine/log_store_options.h"
 #include "storage/engine/shard_data.h"
 #include "storage/engine/size_sample.h"
-#include "storage/single_timer.h"
 #include "storage/values/value_files.h"
 #include "storage/walker.h"
 
@@ -27,8 +27,6 @@ class PartitionSizes {
   PartitionSizes(const LogStoreParts& parts, Store& store, const ShardData& data,
                  const Checkpointer& checkpointer, std::shared_ptr<ValueFiles> files,
                  std::function<void()> on_read);
-  PartitionSizes(const PartitionSizes&) = delete;
-  PartitionSizes& operator=(const PartitionSizes&) = delete;
 
   /// Call this with the stored form of each write, before the overlay gets it.
   void on_write(const Write& write);
@@ -84,7 +82,7 @@ class PartitionSizes {
   std::optional<Sample> sample_;
   bool has_begun_counting_ = false;
   Walker walker_;
-  SingleTimer count_timer_;
+  Alarm count_timer_;
   Lifeline lifeline_;
 };
 

@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
+#include "base/env/alarm.h"
 #include "storage/engine/shard_data.h"
 #include "storage/engine/store_health.h"
 #include "storage/engine/value_upkeep.h"
-#include "storage/single_timer.h"
 #include "storage/store_snapshot.h"
 
 namespace coterie {
@@ -54,7 +54,7 @@ class StoreSnapshots {
 
   Parts parts_;
   std::vector<Snapshot*> all_;  // without those that were given up
-  SingleTimer room_timer_;
+  Alarm room_timer_;
 };
 
 }  // namespace coterie

@@ -5,9 +5,9 @@
 #include <memory>
 #include <string>
 
+#include "base/env/alarm.h"
 #include "base/lifeline.h"
 #include "storage/engine/log_store_options.h"
-#include "storage/single_timer.h"
 #include "storage/values/resealer.h"
 #include "storage/values/value_collector.h"
 #include "storage/values/value_files.h"
@@ -100,7 +100,7 @@ class ValueUpkeep {
   std::uint64_t failed_reads_ = 0;
   std::string trouble_;
   std::string compaction_failure_;
-  SingleTimer timer_;
+  Alarm timer_;
   Lifeline lifeline_;
 };
 

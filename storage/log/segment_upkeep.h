@@ -6,13 +6,13 @@
 #include <memory>
 #include <optional>
 
+#include "base/env/alarm.h"
 #include "base/env/timers.h"
 #include "base/env/worker.h"
 #include "base/error.h"
 #include "base/instant.h"
 #include "base/lifeline.h"
 #include "storage/log/log_writer.h"
-#include "storage/single_timer.h"
 #include "storage/store.h"
 
 namespace coterie {
@@ -36,8 +36,6 @@ class SegmentUpkeep {
   /// class.
   SegmentUpkeep(std::shared_ptr<LogWriter> writer, Worker& worker, Timers& timers,
                 const Options& options, std::function<void()> on_change);
-  SegmentUpkeep(const SegmentUpkeep&) = delete;
-  SegmentUpkeep& operator=(const SegmentUpkeep&) = delete;
 
   /// Recycles the segments that contain nothing written after `position`. Keeps at most
   /// `spares_most` spare segments, and creates new ones if there are too few.
@@ -86,8 +84,8 @@ class SegmentUpkeep {
   bool is_recycling_ = false;
   bool waits_for_room_ = false;
   std::optional<Error> full_;
-  SingleTimer retry_timer_;
-  SingleTimer fill_timer_;
+  Alarm retry_timer_;
+  Alarm fill_timer_;
   Lifeline lifeline_;
 };
 

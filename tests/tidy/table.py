@@ -163,11 +163,11 @@ ARROWS = {
     "node/shard/upkeep": (*SHARD, "node/replica", "node/service", "node/shard/copies",
                           "node/feed", "node/shard/sizes", "node/transfer/*"),
     "node/transfer": SEAMS,
-    "node/transfer/anti_entropy": (*TRANSFER, "node/common", "node/transfer/hinted_handoff"),
-    "node/transfer/hinted_handoff": (*TRANSFER, "node/common"),
+    "node/transfer/anti_entropy": (*TRANSFER, "node/transfer/hinted_handoff"),
+    "node/transfer/hinted_handoff": TRANSFER,
     "node/transfer/purge": TRANSFER,
     "node/transfer/scrub": (*TRANSFER, "node/transfer/anti_entropy"),
-    "node/transfer/stream": (*TRANSFER, "node/common", "node/transfer/anti_entropy",
+    "node/transfer/stream": (*TRANSFER, "node/transfer/anti_entropy",
                              "node/transfer/hinted_handoff"),
 
     "client": (*SDK, "client/feed"),
@@ -234,9 +234,6 @@ ONLY_HEADERS = {
     ("tools/backup", "node/ports/s3/index"): ("fields.h", "records.h"),
     ("node/ports/rest", "node/coordinator/common"): ("memory_gauge.h",),
     ("node/common", "storage/values"): ("cipher.h",),
-    # node/transfer does not link node/common. This header needs no library.
-    **{(f"node/transfer/{folder}", "node/common"): ("alarm.h",)
-       for folder in ("anti_entropy", "hinted_handoff", "stream")},
     ("node/config", "node/transfer/anti_entropy"): ("anti_entropy_status.h",),
 }
 

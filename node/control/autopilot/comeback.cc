@@ -30,7 +30,7 @@ void Comeback::on_foreign_epoch() {
 void Comeback::look_later() {
   const Duration pause = std::clamp<Duration>((seams_.clock.now() - *found_at_) / 16,
                                               comeback_pause_least, comeback_pause_most);
-  timer_ = seams_.timers.start(pause, [this] { look(); });
+  alarm_.start(pause);
 }
 
 const Member* Comeback::lost_member(const FactsByAddress& answers) const {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/address.h"
+#include "base/env/alarm.h"
 #include "base/env/clock.h"
 #include "base/env/timers.h"
 #include "node/control/members/gossip_driver.h"
@@ -36,9 +37,6 @@ class Comeback {
   };
   /// `self` has the facts that stay constant while the node runs.
   Comeback(Seams seams, NodeFacts self) : seams_(std::move(seams)), self_(std::move(self)) {}
-  Comeback(const Comeback&) = delete;
-  Comeback& operator=(const Comeback&) = delete;
-  ~Comeback() { seams_.timers.cancel(timer_); }
 
   /// Call this whenever MembershipStatus has got a foreign epoch.
   void on_foreign_epoch();
@@ -53,7 +51,7 @@ class Comeback {
 
   Seams seams_;
   NodeFacts self_;
-  TimerId timer_;
+  Alarm alarm_{seams_.timers, [this] { look(); }};
   std::optional<Instant> found_at_;  // when this node first saw an epoch of the cluster
   Instant hindered_at_;              // the last look at which the node could not recover
 };

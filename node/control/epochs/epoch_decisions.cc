@@ -25,17 +25,17 @@ Proposal::Proposal(Environment environment, Options options, Random random, Done
       random_(random),
       done_(std::move(done)),
       proposer_({.self = options_.self, .base = options_.base, .own = options_.own}),
-      silent_(proposer_.voters().begin(), proposer_.voters().end()) {}
-
-Proposal::~Proposal() {
-  env_.timers.cancel(pause_timer_);
-  env_.timers.cancel(deadline_);
+      silent_(proposer_.voters().begin(), proposer_.voters().end()),
+      pause_(env_.timers,
+             [this] {
+               if (!is_over() && proposer_.phase() == paxos::Proposer::Phase::idle) begin_round();
+             }),
+      deadline_(env_.timers,
+                [this] { end({.decided = nullptr, .result = std::unexpected(why_undecided())}); }) {
 }
 
 void Proposal::start() {
-  deadline_ = env_.timers.start(limits::epoch_decision_most, [this] {
-    end({.decided = nullptr, .result = std::unexpected(why_undecided())});
-  });
+  deadline_.start(limits::epoch_decision_most);
   begin_round();
 }
 
@@ -151,20 +151,17 @@ void Proposal::further() {
 /// Waits a random time before the next voting round. With a fixed delay, two proposers could keep
 /// interrupting each other forever.
 void Proposal::pause() {
-  if (pause_timer_ != TimerId{}) return;
+  if (pause_.is_running()) return;
   constexpr Backoff backoff{limits::epoch_round_pause_least, limits::epoch_round_pause_most};
   const Duration longest = backoff.doubled(lost_rounds_++);
   const auto wait = Duration{1 + random_.below(static_cast<std::uint64_t>(longest.count()))};
-  pause_timer_ = env_.timers.start(wait, [this] {
-    pause_timer_ = {};
-    if (!is_over() && proposer_.phase() == paxos::Proposer::Phase::idle) begin_round();
-  });
+  pause_.start(wait);
 }
 
 void Proposal::end(Outcome outcome) {
   if (is_over()) return;
-  env_.timers.cancel(pause_timer_);
-  env_.timers.cancel(deadline_);
+  pause_.cancel();
+  deadline_.cancel();
   std::exchange(done_, nullptr)(std::move(outcome));
 }
 
@@ -256,19 +253,17 @@ void EpochDecisions::decide(std::shared_ptr<const Epoch> next, Decided done) {
 }
 
 void EpochDecisions::finish_later() {
-  if (finish_timer_ != TimerId{} || !seams_.voting.is_undecided()) return;
+  if (finish_alarm_.is_running() || !seams_.voting.is_undecided()) return;
   const Duration least = limits::epoch_finish_after;
   const auto more = random_.below(static_cast<std::uint64_t>(least.count()));
-  finish_timer_ = seams_.timers.start(least + Duration{more}, [this] {
-    finish_timer_ = {};
-    if (!seams_.voting.is_undecided()) return;
-    if (!seams_.restore.is_compared() || is_busy()) {
-      finish_later();
-      return;
-    }
-    decide(nullptr, [this](const Result<void>& result) {
-      if (!result) seams_.log.warn("epochs", result.error().message);
-    });
+  finish_alarm_.start(least + Duration{more});
+}
+
+void EpochDecisions::finish() {
+  if (!seams_.voting.is_undecided()) return;
+  if (!seams_.restore.is_compared() || is_busy()) return finish_later();
+  decide(nullptr, [this](const Result<void>& result) {
+    if (!result) seams_.log.warn("epochs", result.error().message);
   });
 }
 

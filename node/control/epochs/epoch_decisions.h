@@ -7,6 +7,7 @@
 #include <string>
 
 #include "base/address.h"
+#include "base/env/alarm.h"
 #include "base/env/timers.h"
 #include "base/error.h"
 #include "base/log.h"
@@ -50,9 +51,6 @@ class Proposal : public std::enable_shared_from_this<Proposal> {
   using Done = std::move_only_function<void(Outcome)>;
 
   Proposal(Environment environment, Options options, Random random, Done done);
-  ~Proposal();
-  Proposal(const Proposal&) = delete;
-  Proposal& operator=(const Proposal&) = delete;
 
   /// Begins the first Paxos round. Call this once. A shared_ptr must own this object.
   void start();
@@ -87,8 +85,8 @@ class Proposal : public std::enable_shared_from_this<Proposal> {
   // True if `last_refusal_` holds a voter's explicit refusal. Less informative errors, such as
   // timeouts, then do not overwrite it.
   bool has_refused_ = false;
-  TimerId pause_timer_;
-  TimerId deadline_;
+  Alarm pause_;
+  Alarm deadline_;
 };
 
 /// Proposes epochs to the voters, one at a time. Also completes a proposal that another node has
@@ -108,9 +106,6 @@ class EpochDecisions {
   using Decided = std::move_only_function<void(Result<void>)>;
 
   EpochDecisions(Seams seams, Random random) : seams_(std::move(seams)), random_(random) {}
-  EpochDecisions(const EpochDecisions&) = delete;
-  EpochDecisions& operator=(const EpochDecisions&) = delete;
-  ~EpochDecisions() { seams_.timers.cancel(finish_timer_); }
 
   /// Proposes `next` to the voters as the next epoch. Calls `done` once, with success if `next` was
   /// decided. Control::propose() lists the errors.
@@ -124,12 +119,13 @@ class EpochDecisions {
 
  private:
   void decide(std::shared_ptr<const Epoch> next, Decided done);
+  void finish();
 
   Seams seams_;
   Random random_;
   // This node's latest proposal for an epoch; nullptr before the first one.
   std::shared_ptr<Proposal> proposal_;
-  TimerId finish_timer_;
+  Alarm finish_alarm_{seams_.timers, [this] { finish(); }};
 };
 
 }  // namespace coterie

@@ -47,10 +47,7 @@ void Founding::begin() {
   if (!is_listening()) {
     for (const auto& question : birth_.questions()) ask(question);
   }
-  timer_ = seams_.timers.start(round_pause, [this] {
-    ++rounds_;
-    begin();
-  });
+  alarm_.start(round_pause);
 }
 
 bool Founding::is_listening() const {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/env/alarm.h"
 #include "base/env/file.h"
 #include "base/env/timers.h"
 #include "base/error.h"
@@ -49,9 +50,6 @@ class Founding {
     std::function<void()> on_mistake;
   };
   Founding(Seams seams, Birth birth) : seams_(std::move(seams)), birth_(std::move(birth)) {}
-  Founding(const Founding&) = delete;
-  Founding& operator=(const Founding&) = delete;
-  ~Founding() { seams_.timers.cancel(timer_); }
 
   /// Loads the proposed first epoch or the mistake(), if one was stored before a restart. Errors:
   /// those of decode_epoch(), io.
@@ -89,7 +87,10 @@ class Founding {
 
   Seams seams_;
   Birth birth_;
-  TimerId timer_;
+  Alarm alarm_{seams_.timers, [this] {
+                 ++rounds_;
+                 begin();
+               }};
   unsigned rounds_ = 0;
   bool has_contact_ = false;
   bool is_held_ = false;

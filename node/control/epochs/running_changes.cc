@@ -75,14 +75,7 @@ void RunningChanges::on_epoch() {
 }
 
 void RunningChanges::drive_in(Duration pause) {
-  const Instant when = seams_.clock.now() + pause;
-  if (drive_at_ && *drive_at_ <= when) return;
-  seams_.timers.cancel(timer_);
-  drive_at_ = when;
-  timer_ = seams_.timers.start(pause, [this] {
-    drive_at_.reset();
-    drive();
-  });
+  alarm_.set(seams_.clock.now() + pause);
 }
 
 /// Proposes the next stage of the running changes, if they are ready.

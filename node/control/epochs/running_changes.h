@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/env/alarm.h"
 #include "base/env/clock.h"
 #include "base/env/timers.h"
 #include "base/error.h"
@@ -38,9 +39,6 @@ class RunningChanges {
   };
   /// `shards` is the number of shards of this node.
   RunningChanges(Seams seams, std::uint16_t shards) : seams_(seams), shards_(shards) {}
-  RunningChanges(const RunningChanges&) = delete;
-  RunningChanges& operator=(const RunningChanges&) = delete;
-  ~RunningChanges() { seams_.timers.cancel(timer_); }
 
   /// Starts to track the changes of owners in the newest epoch, and schedules their next steps.
   /// Call it whenever this node adopts a newer epoch.
@@ -81,9 +79,7 @@ class RunningChanges {
   std::optional<Instant> ready_since_;
   Instant news_at_;        // when the last epoch or the last new report arrived
   unsigned failures_ = 0;  // consecutive failed attempts to propose an epoch
-  TimerId timer_;
-  // When the timer will next try to advance the changes; nullopt if the timer is not set.
-  std::optional<Instant> drive_at_;
+  Alarm alarm_{seams_.clock, seams_.timers, [this] { drive(); }};
 };
 
 }  // namespace coterie

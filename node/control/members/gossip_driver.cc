@@ -30,11 +30,6 @@ GossipDriver::GossipDriver(Seams seams, gossip::Gossip::Options options,
       gossip_(seams_.clock.now(), std::move(options), *seal_, random),
       cipher_(seams_.keys.make_cipher(seams_.clock.now(), gossip_.self().id)) {}
 
-GossipDriver::~GossipDriver() {
-  seams_.timers.cancel(timer_);
-  seams_.timers.cancel(leave_timer_);
-}
-
 /// Performs the actions that the gossip protocol has queued in the outbox.
 void GossipDriver::perform() {
   gossip::Outbox work;
@@ -43,7 +38,7 @@ void GossipDriver::perform() {
   for (const auto& request : work.exchanges) exchange(request);
   for (const auto& event : work.events) take(event);
   seams_.on_step(!work.events.empty());
-  wake_at(work.wake);
+  alarm_.restart(std::max(Duration{0}, work.wake - seams_.clock.now()));
   if (on_left_ && gossip_.may_stop()) std::exchange(on_left_, nullptr)();
 }
 
@@ -74,14 +69,10 @@ void GossipDriver::take(const gossip::Event& event) {
   seams_.on_event(event);
 }
 
-void GossipDriver::wake_at(Instant when) {
-  seams_.timers.cancel(timer_);
-  const Duration after = std::max(Duration{0}, when - seams_.clock.now());
-  timer_ = seams_.timers.start(after, [this] {
-    gossip_.on_timer(seams_.clock.now(), outbox_);
-    for (const auto& ping : gossip_.stream_pings(seams_.clock.now())) read_clock(ping);
-    perform();
-  });
+void GossipDriver::on_alarm() {
+  gossip_.on_timer(seams_.clock.now(), outbox_);
+  for (const auto& ping : gossip_.stream_pings(seams_.clock.now())) read_clock(ping);
+  perform();
 }
 
 void GossipDriver::exchange(const gossip::OutExchange& exchange) {
@@ -181,9 +172,7 @@ void GossipDriver::leave(std::function<void()> done) {
   on_left_ = std::move(done);
   gossip_.leave(seams_.clock.now(), outbox_);
   perform();
-  leave_timer_ = seams_.timers.start(leave_patience, [this] {
-    if (on_left_) std::exchange(on_left_, nullptr)();
-  });
+  leave_timeout_.start(leave_patience);
 }
 
 void GossipDriver::set_wide_area(bool is_wide) {

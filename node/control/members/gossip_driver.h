@@ -5,10 +5,12 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "base/address.h"
 #include "base/bytes.h"
+#include "base/env/alarm.h"
 #include "base/env/clock.h"
 #include "base/env/datagrams.h"
 #include "base/env/timers.h"
@@ -42,9 +44,6 @@ class GossipDriver {
   };
   GossipDriver(Seams seams, gossip::Gossip::Options options,
                std::unique_ptr<gossip::PacketSeal> seal, Random random);
-  GossipDriver(const GossipDriver&) = delete;
-  GossipDriver& operator=(const GossipDriver&) = delete;
-  ~GossipDriver();
 
   /// Sets the socket through which gossip packets are sent. Call this once, before any other
   /// function except note_unsure(), set_wide_area() and on_epoch().
@@ -96,7 +95,7 @@ class GossipDriver {
   void exchange(const gossip::OutExchange& exchange);
   void read_clock(const gossip::OutExchange& ping);
   void take(const gossip::Event& event);
-  void wake_at(Instant when);
+  void on_alarm();
 
   Seams seams_;
   std::unique_ptr<gossip::PacketSeal> seal_;
@@ -113,9 +112,11 @@ class GossipDriver {
   // Members of the epoch that gossip did not know and was therefore told to contact. This is done
   // only once for each member.
   std::set<NodeId> greeted_;
-  TimerId timer_;
+  Alarm alarm_{seams_.timers, [this] { on_alarm(); }};
   std::function<void()> on_left_;
-  TimerId leave_timer_;
+  Alarm leave_timeout_{seams_.timers, [this] {
+                         if (on_left_) std::exchange(on_left_, nullptr)();
+                       }};
 };
 
 }  // namespace coterie

@@ -24,10 +24,7 @@ std::optional<Silence> silence_in(const Error& answer) {
 }
 
 void SilentNodes::start() {
-  timer_ = seams_.timers.start(pause, [this] {
-    ask_next();
-    start();
-  });
+  alarm_.start(pause);
 }
 
 void SilentNodes::ask_next() {

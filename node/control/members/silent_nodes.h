@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/address.h"
+#include "base/env/alarm.h"
 #include "base/env/timers.h"
 #include "base/ids.h"
 #include "base/log.h"
@@ -35,9 +36,6 @@ class SilentNodes {
   };
 
   explicit SilentNodes(Seams seams) : seams_(std::move(seams)) {}
-  SilentNodes(const SilentNodes&) = delete;
-  SilentNodes& operator=(const SilentNodes&) = delete;
-  ~SilentNodes() { seams_.timers.cancel(timer_); }
 
   void start();
   /// Returns the nodes that are running but whose gossip does not arrive, each with the reason. A
@@ -49,7 +47,10 @@ class SilentNodes {
   void note(const Address& door, std::optional<Silence> why);
 
   Seams seams_;
-  TimerId timer_;
+  Alarm alarm_{seams_.timers, [this] {
+                 ask_next();
+                 start();
+               }};
   Address last_asked_;
   std::map<Address, Silence> known_;
   /// How many times in a row each node has answered that it would accept this node's gossip. If the

@@ -22,10 +22,8 @@ void EpochQueue::when_free(std::move_only_function<void()> then) {
 
 void EpochQueue::serve() {
   while (!waiting_.empty()) {
-    if (seams_.decisions.is_busy() && seams_.clock.now() < waiting_.front().until) {
-      timer_ = seams_.timers.start(step_pause, [this] { serve(); });
-      return;
-    }
+    if (seams_.decisions.is_busy() && seams_.clock.now() < waiting_.front().until)
+      return alarm_.start(step_pause);
     // The order stays in the queue while it runs, so that other orders wait for it.
     waiting_.front().then();
     waiting_.pop_front();

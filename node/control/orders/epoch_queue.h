@@ -3,6 +3,7 @@
 #include <deque>
 #include <functional>
 
+#include "base/env/alarm.h"
 #include "base/env/clock.h"
 #include "base/env/timers.h"
 #include "base/error.h"
@@ -27,9 +28,6 @@ class EpochQueue {
   using MakeEntry = std::function<Result<void>(EpochContents&)>;
 
   explicit EpochQueue(Seams seams) : seams_(seams) {}
-  EpochQueue(const EpochQueue&) = delete;
-  EpochQueue& operator=(const EpochQueue&) = delete;
-  ~EpochQueue() { seams_.timers.cancel(timer_); }
 
   /// Calls `then` once this node has no epoch proposal in progress, or after
   /// limits::epoch_decision_most at the latest.
@@ -47,7 +45,7 @@ class EpochQueue {
   };
   Seams seams_;
   std::deque<Waiting> waiting_;
-  TimerId timer_;
+  Alarm alarm_{seams_.timers, [this] { serve(); }};
 };
 
 }  // namespace coterie

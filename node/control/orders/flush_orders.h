@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
+#include "base/env/alarm.h"
 #include "base/lifeline.h"
 #include "base/log.h"
-#include "node/common/alarm.h"
 #include "node/control/epochs/epoch_pushes.h"
 #include "node/control/orders/epoch_queue.h"
 

@@ -7,9 +7,9 @@
 #include <utility>
 #include <vector>
 
+#include "base/env/alarm.h"
 #include "base/limits.h"
 #include "base/text/text.h"
-#include "node/common/alarm.h"
 #include "node/shard/shard.h"
 
 namespace coterie::admin {

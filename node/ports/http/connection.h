@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/env/alarm.h"
 #include "base/env/byte_streams.h"
-#include "node/common/alarm.h"
 #include "node/ports/http/limits.h"
 #include "node/ports/http/message.h"
 

@@ -223,7 +223,7 @@ void NativeGuard::refuse(ConnectionId id, std::uint64_t request_id, const Error&
 }
 
 void NativeGuard::review_all() {
-  timer_ = parts_.timers.start(limits::accounts_look, [this] { review_all(); });
+  alarm_.start(limits::accounts_look);
   for (auto next = clients_.begin(); next != clients_.end();) {
     const auto& [id, client] = *next++;
     survives(id, *client, client->visitor.refresh());

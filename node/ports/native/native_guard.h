@@ -6,6 +6,7 @@
 #include <set>
 #include <span>
 
+#include "base/env/alarm.h"
 #include "base/env/mailbox.h"
 #include "base/env/timers.h"
 #include "node/accounts/visitor.h"
@@ -30,7 +31,6 @@ class NativeGuard : public ClientGuard {
   };
 
   explicit NativeGuard(Parts parts);
-  ~NativeGuard() override { parts_.timers.cancel(timer_); }
 
   void on_open(ConnectionId id) override;
   void on_closed(ConnectionId id) override {
@@ -59,7 +59,7 @@ class NativeGuard : public ClientGuard {
   Parts parts_;
   std::map<ConnectionId, std::shared_ptr<Client>> clients_;
   std::set<ConnectionId> without_user_;  // clients that have yet to log in, oldest first
-  TimerId timer_;
+  Alarm alarm_{parts_.timers, [this] { review_all(); }};
 };
 
 }  // namespace coterie

@@ -5,9 +5,9 @@
 #include <functional>
 #include <map>
 
+#include "base/env/alarm.h"
 #include "base/env/turns.h"
 #include "base/error.h"
-#include "node/common/alarm.h"
 #include "node/service/tenants/held_back.h"
 #include "node/service/tenants/share_ledger.h"
 #include "node/service/tenants/share_queue.h"

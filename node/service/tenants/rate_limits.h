@@ -5,8 +5,8 @@
 #include <map>
 #include <memory>
 
+#include "base/env/alarm.h"
 #include "base/error.h"
-#include "node/common/alarm.h"
 #include "node/common/ring_view.h"
 #include "node/peers/shard_calls.h"
 #include "node/service/tenants/held_back.h"

@@ -4,8 +4,8 @@
 #include <memory>
 #include <span>
 
+#include "base/env/alarm.h"
 #include "base/log.h"
-#include "node/common/alarm.h"
 #include "node/index/index_steps.h"
 #include "node/index/indexes.h"
 #include "node/shard/copies/held_copies.h"

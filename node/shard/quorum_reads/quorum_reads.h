@@ -6,8 +6,8 @@
 #include <span>
 #include <vector>
 
+#include "base/env/alarm.h"
 #include "base/small_vector.h"
-#include "node/common/alarm.h"
 #include "node/coordinator/common/memory_gauge.h"
 #include "node/coordinator/linearizable/read_partners.h"
 #include "node/registers/quorum_read.h"

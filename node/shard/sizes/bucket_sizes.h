@@ -6,9 +6,9 @@
 #include <optional>
 #include <vector>
 
+#include "base/env/alarm.h"
 #include "base/error.h"
 #include "base/wire/messages.h"
-#include "node/common/alarm.h"
 #include "node/shard/sizes/surveys.h"
 
 namespace coterie::sizes {

@@ -6,9 +6,9 @@
 #include <memory>
 #include <optional>
 
+#include "base/env/alarm.h"
 #include "node/peers/connections.h"
 #include "node/shard/snapshots/reads.h"
-#include "storage/single_timer.h"
 
 namespace coterie::snapshots {
 
@@ -55,8 +55,8 @@ class Requests {
   std::optional<Pause> pause_;
   // A snapshot gets here only if its `resume` has arrived during its pause.
   std::map<std::uint64_t, Lease> leases_;
-  SingleTimer pause_timer_;
-  SingleTimer lease_timer_;
+  Alarm pause_timer_;
+  Alarm lease_timer_;
 };
 
 }  // namespace coterie::snapshots

@@ -76,7 +76,6 @@ void StreamPerformer::when_durable(LogPosition position, std::move_only_function
 ShardStreams::ShardStreams(const Environment& environment,
                            const transfer::Streams::Options& options, Random random)
     : options_(options),
-      timers_(environment.timers),
       hints_(environment.hints),
       held_(environment.held),
       on_evidence_(environment.on_evidence),
@@ -97,14 +96,14 @@ ShardStreams::ShardStreams(const Environment& environment,
                 .log = environment.log,
                 .should_yield = environment.should_yield,
                 .on_covered = [this](PartitionId partition) { tell(partition); }},
-               options, random) {
+               options, random),
+      hints_alarm_(environment.timers, [this] { watch_hints(); }) {
   held_.set_fence_handler(
       [this](PartitionId partition, ConfigurationNumber /*fenced*/) { tell(partition); });
 }
 
 ShardStreams::~ShardStreams() {
   held_.set_fence_handler({});
-  timers_.cancel(hints_timer_);
 }
 
 void ShardStreams::set_view(const std::shared_ptr<const RingView>& view) {
@@ -133,7 +132,7 @@ void ShardStreams::set_view(const std::shared_ptr<const RingView>& view) {
 /// While this node is leaving the cluster, periodically reports how many hints it still holds.
 /// Delivering them all can take a long time if an owner is down.
 void ShardStreams::watch_hints() {
-  timers_.cancel(hints_timer_);
+  hints_alarm_.cancel();
   if (!leaves_since_) return;
   if (hints_.is_counted()) {
     const ShardEvidence::Keeps now{.epoch = *leaves_since_, .hints = hints_.hints()};
@@ -142,7 +141,7 @@ void ShardStreams::watch_hints() {
     }
     told_ = now;
   }
-  hints_timer_ = timers_.start(limits::change_poll, [this] { watch_hints(); });
+  hints_alarm_.start(limits::change_poll);
 }
 
 wire::PartitionEvidence ShardStreams::evidence(PartitionId partition) const {

@@ -5,6 +5,7 @@
 #include <optional>
 #include <vector>
 
+#include "base/env/alarm.h"
 #include "base/env/clock.h"
 #include "base/env/timers.h"
 #include "node/common/ring_view.h"
@@ -103,7 +104,6 @@ class ShardStreams {
   void watch_hints();
 
   transfer::Streams::Options options_;
-  Timers& timers_;
   const transfer::RecordHints& hints_;
   HeldCopies& held_;
   OnEvidence on_evidence_;
@@ -115,7 +115,7 @@ class ShardStreams {
   // into the shard's reports of how many hints it still holds.
   std::optional<EpochNumber> leaves_since_;
   std::optional<ShardEvidence::Keeps> told_;
-  TimerId hints_timer_;
+  Alarm hints_alarm_;
 };
 
 }  // namespace coterie

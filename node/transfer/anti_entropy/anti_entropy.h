@@ -10,10 +10,10 @@
 #include <string>
 #include <vector>
 
+#include "base/env/alarm.h"
 #include "base/env/clock.h"
 #include "base/env/timers.h"
 #include "base/random.h"
-#include "node/common/alarm.h"
 #include "node/transfer/anti_entropy/anti_entropy_port.h"
 #include "node/transfer/anti_entropy/anti_entropy_status.h"
 #include "node/transfer/anti_entropy/damaged_records.h"

@@ -8,12 +8,12 @@
 #include <string>
 #include <vector>
 
+#include "base/env/alarm.h"
 #include "base/env/clock.h"
 #include "base/env/timers.h"
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/random.h"
-#include "node/common/alarm.h"
 #include "node/transfer/hinted_handoff/handoff_port.h"
 #include "node/transfer/hinted_handoff/hint_book.h"
 #include "node/transfer/hinted_handoff/hint_replay.h"

@@ -7,10 +7,10 @@
 #include <utility>
 #include <vector>
 
+#include "base/env/alarm.h"
 #include "base/env/clock.h"
 #include "base/log.h"
 #include "base/random.h"
-#include "node/common/alarm.h"
 #include "node/transfer/hinted_handoff/handoff_port.h"
 #include "node/transfer/hinted_handoff/handoff_stream.h"
 #include "node/transfer/hinted_handoff/hint_book.h"

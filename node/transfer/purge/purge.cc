@@ -47,20 +47,12 @@ std::vector<NodeId> bystanders_of(const Epoch& epoch, PartitionId partition) {
 Purge::Purge(Timers& timers, PurgePort& port, const Options& options)
     : timers_(timers), port_(port), options_(options) {
   status_.is_enabled = options_.is_enabled;
-  if (options_.is_enabled) arm(options_.interval);
+  if (options_.is_enabled) next_pass_.restart(options_.interval);
 }
 
 Purge::~Purge() {
   timers_.cancel(timer_);
-  timers_.cancel(pass_timer_);
-  timers_.cancel(refill_timer_);
   for (const auto& [partition, hurry] : hurries_) timers_.cancel(hurry.timer);
-}
-
-/// Schedules the next purge pass over all partitions.
-void Purge::arm(Duration after) {
-  timers_.cancel(pass_timer_);
-  pass_timer_ = timers_.start(after, [this] { begin_pass(); });
 }
 
 void Purge::later(std::move_only_function<void()> call) {
@@ -82,7 +74,7 @@ void Purge::set_epoch(std::shared_ptr<const Epoch> epoch) {
 
 void Purge::start_now() {
   if (status_.is_running || status_.is_paused) return;
-  arm(Duration{0});
+  next_pass_.restart(Duration{0});
 }
 
 void Purge::hurry(PartitionId partition) {
@@ -102,16 +94,10 @@ void Purge::arm_hurry(PartitionId partition) {
   });
 }
 
-void Purge::arm_refill() {
-  if (std::exchange(is_refilling_, true)) return;
-  refill_timer_ = timers_.start(urgent_refill, [this] { refill(); });
-}
-
 void Purge::refill() {
-  is_refilling_ = false;
   for (auto& [partition, own] : hurries_) {
     if (own.spent == 0) continue;
-    if (--own.spent > 0) arm_refill();
+    if (--own.spent > 0) next_refill_.start(urgent_refill);
     if (own.spent == 0 && !own.is_asked) own.doublings = 0;
     arm_hurry(partition);
   }
@@ -128,7 +114,7 @@ bool Purge::begin_urgent_partition() {
     if (status_.is_paused || !begin_partition(*hurried_)) continue;
     ++own.spent;
     ++own.doublings;
-    arm_refill();
+    next_refill_.start(urgent_refill);
     return true;
   }
   hurried_.reset();
@@ -149,8 +135,8 @@ void Purge::arm_next_pass() {
   if (!options_.is_enabled || status_.is_paused) return;
   is_armed_early_ = is_disk_full_;
   const Duration longer = std::min(options_.longest_interval, empty_pages_ * pause_for_empty_page);
-  arm(is_disk_full_ ? std::min(options_.interval, full_disk_purge_interval)
-                    : std::max(options_.interval, longer));
+  next_pass_.restart(is_disk_full_ ? std::min(options_.interval, full_disk_purge_interval)
+                                   : std::max(options_.interval, longer));
 }
 
 void Purge::count_page(const PurgeListing& listing) {

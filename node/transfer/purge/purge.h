@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "base/env/alarm.h"
 #include "base/env/timers.h"
 #include "base/limits.h"
 #include "node/transfer/purge/purge_round.h"
@@ -112,12 +113,10 @@ class Purge {
   [[nodiscard]] PurgeStatus status() const { return status_; }
 
  private:
-  void arm(Duration after);
   void arm_next_pass();
   void begin_pass();
   void end_pass();
   void arm_hurry(PartitionId partition);
-  void arm_refill();
   void refill();
   [[nodiscard]] bool begin_urgent_partition();
   void next_partition();
@@ -148,7 +147,7 @@ class Purge {
   // can be ignored.
   std::uint64_t serial_ = 0;
   TimerId timer_;  // for the next step
-  TimerId pass_timer_;
+  Alarm next_pass_{timers_, [this] { begin_pass(); }};
   bool is_busy_ = false;  // The shard is working on a partition, in a pass or outside one.
   /// Each partition for which hurry() was called has its own pause and its own budget.
   struct Hurry {
@@ -161,8 +160,7 @@ class Purge {
   std::map<PartitionId, Hurry> hurries_;
   std::deque<PartitionId> ready_;       // The pauses of these partitions are over.
   std::optional<PartitionId> hurried_;  // An urgent round is running for this partition.
-  TimerId refill_timer_;
-  bool is_refilling_ = false;
+  Alarm next_refill_{timers_, [this] { refill(); }};
   PurgeStatus status_;
   bool is_disk_full_ = false;
   bool is_armed_early_ = false;  // the next pass was scheduled while the disk was full

@@ -9,12 +9,12 @@
 #include <string>
 #include <vector>
 
+#include "base/env/alarm.h"
 #include "base/env/clock.h"
 #include "base/env/timers.h"
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/random.h"
-#include "node/common/alarm.h"
 #include "node/transfer/hinted_handoff/handoff_stream.h"
 #include "node/transfer/stream/stream_pace.h"
 #include "node/transfer/stream/stream_port.h"
@@ -63,8 +63,6 @@ class Streams {
   };
 
   Streams(const Environment& environment, const Options& options, Random random);
-  Streams(const Streams&) = delete;
-  Streams& operator=(const Streams&) = delete;
 
   /// Starts, pauses and ends incoming streams to match the epoch's changes of owners. Call this
   /// when the ring has changed, or when nodes have died or come back. Give the new epoch to the

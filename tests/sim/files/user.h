@@ -7,8 +7,8 @@
 #include <optional>
 #include <string>
 
+#include "base/env/alarm.h"
 #include "base/random.h"
-#include "node/common/alarm.h"
 #include "node/ports/s3/store/download.h"
 #include "node/ports/s3/store/upload.h"
 #include "tests/sim/files/journal.h"

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "node/common/alarm.h"
+#include "base/env/alarm.h"
 #include "node/shard/shard.h"
 #include "ring/bucket_entries.h"
 #include "storage/merging/tidying.h"

@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/env/alarm.h"
 #include "base/limits.h"
-#include "node/common/alarm.h"
 #include "node/shard/shard.h"
 #include "ring/sites.h"
 #include "tests/sim/nodes/sdk_host.h"

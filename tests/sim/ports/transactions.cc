@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "base/env/alarm.h"
 #include "base/wire/batch.h"
-#include "node/common/alarm.h"
 #include "node/shard/shard.h"
 
 namespace coterie::sim {

@@ -4,8 +4,8 @@
 #include <memory>
 #include <vector>
 
+#include "base/env/alarm.h"
 #include "base/lifeline.h"
-#include "node/common/alarm.h"
 #include "node/ports/redis/formats/request.h"
 #include "node/ports/redis/keyless/broadcasts.h"
 #include "node/ports/redis/lua/libraries.h"

@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/env/alarm.h"
 #include "base/lifeline.h"
-#include "node/common/alarm.h"
 #include "node/ports/redis/server/extension.h"
 #include "node/shard/sizes/surveys.h"
 

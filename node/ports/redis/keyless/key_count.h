@@ -6,8 +6,8 @@
 #include <memory>
 #include <vector>
 
+#include "base/env/alarm.h"
 #include "base/lifeline.h"
-#include "node/common/alarm.h"
 #include "node/ports/redis/keyless/partition_walk.h"
 #include "node/ports/redis/server/extension.h"
 #include "node/shard/sizes/surveys.h"

@@ -7,7 +7,7 @@
 #include <span>
 #include <utility>
 
-#include "node/common/alarm.h"
+#include "base/env/alarm.h"
 #include "node/ports/redis/formats/notices.h"
 #include "node/ports/redis/formats/request.h"
 #include "node/ports/redis/keyless/channels.h"

@@ -4,8 +4,8 @@
 #include <optional>
 #include <set>
 
+#include "base/env/alarm.h"
 #include "base/lifeline.h"
-#include "node/common/alarm.h"
 #include "node/ports/redis/sentinel/topology.h"
 
 namespace coterie::redis {

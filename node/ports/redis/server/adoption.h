@@ -7,7 +7,7 @@
 #include <optional>
 #include <vector>
 
-#include "node/common/alarm.h"
+#include "base/env/alarm.h"
 #include "node/ports/redis/keyless/partition_walk.h"
 #include "node/ports/redis/server/context.h"
 #include "redis_formats/databases.h"

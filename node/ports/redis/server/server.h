@@ -12,8 +12,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/env/alarm.h"
 #include "base/env/transport.h"
-#include "node/common/alarm.h"
 #include "node/common/port.h"
 #include "node/ports/redis/server/adoption.h"
 #include "node/ports/redis/server/session.h"

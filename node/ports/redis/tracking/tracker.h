@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/env/alarm.h"
 #include "base/env/transport.h"
-#include "node/common/alarm.h"
 #include "node/ports/redis/formats/key_uses.h"
 #include "node/ports/redis/server/extension.h"
 #include "node/ports/redis/tracking/invalidations.h"

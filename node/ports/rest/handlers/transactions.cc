@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "node/common/alarm.h"
+#include "base/env/alarm.h"
 #include "node/ports/rest/exchange.h"
 #include "node/ports/rest/formats/texts.h"
 #include "node/ports/rest/records.h"

@@ -8,9 +8,9 @@
 #include <set>
 #include <utility>
 
+#include "base/env/alarm.h"
 #include "base/env/transport.h"
 #include "base/limits/s3_limits.h"
-#include "node/common/alarm.h"
 #include "node/common/memory_plan.h"
 
 namespace coterie::s3 {

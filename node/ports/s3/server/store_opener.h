@@ -4,8 +4,8 @@
 #include <optional>
 #include <vector>
 
+#include "base/env/alarm.h"
 #include "base/lifeline.h"
-#include "node/common/alarm.h"
 #include "node/common/ring_view.h"
 #include "node/ports/s3/store/bucket_client.h"
 

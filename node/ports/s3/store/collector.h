@@ -7,9 +7,9 @@
 #include <optional>
 #include <string>
 
+#include "base/env/alarm.h"
 #include "base/lifeline.h"
 #include "base/log.h"
-#include "node/common/alarm.h"
 #include "node/common/ring_view.h"
 #include "node/ports/s3/store/bucket_client.h"
 #include "node/ports/s3/store/ledger.h"

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <deque>
 
+#include "base/env/alarm.h"
 #include "base/lifeline.h"
-#include "node/common/alarm.h"
 #include "node/ports/s3/store/bucket_client.h"
 #include "node/ports/s3/store/source.h"
 
