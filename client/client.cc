@@ -251,7 +251,7 @@ Result<PutResult> Client::change(const Key& key, const ValueChange& change,
 
 void Client::change(Key key, const ValueChange& change, PutOptions options,
                     Callback<PutResult> done) {
-  write(change.of(std::move(key)), options, std::move(done));
+  write(change.of(std::move(key)), std::move(options), std::move(done));
 }
 
 Result<std::int64_t> Client::add(const Key& key, std::int64_t amount, const PutOptions& options) {
@@ -333,7 +333,8 @@ Result<RemovedRange> Client::remove_range(const Range& range, const RemoveRangeO
 
 void Client::remove_range(Range range, RemoveRangeOptions options, Callback<RemovedRange> done) {
   impl_->submit<RemovedRange>(
-      [range = std::move(range), options](ClientCore& core, Callback<RemovedRange> then) mutable {
+      [range = std::move(range), options = std::move(options)](
+          ClientCore& core, Callback<RemovedRange> then) mutable {
         core.remove_range(std::move(range), options, std::move(then));
       },
       std::move(done));
@@ -348,7 +349,7 @@ Result<ScanPage> Client::find(const Query& query, const Cursor& cursor,
 
 void Client::find(Query query, Cursor cursor, FindOptions options, Callback<ScanPage> done) {
   impl_->submit<ScanPage>(
-      [query = std::move(query), cursor = std::move(cursor), options](
+      [query = std::move(query), cursor = std::move(cursor), options = std::move(options)](
           ClientCore& core, Callback<ScanPage> then) mutable {
         core.find(std::move(query), std::move(cursor), options, std::move(then));
       },
@@ -394,7 +395,8 @@ void Client::get(Key key, GetOptions options, Callback<GetResult> done) {
 
 void Client::write(Write write, PutOptions options, Callback<PutResult> done) {
   impl_->submit<PutResult>(
-      [write = std::move(write), options](ClientCore& core, Callback<PutResult> then) mutable {
+      [write = std::move(write), options = std::move(options)](ClientCore& core,
+                                                               Callback<PutResult> then) mutable {
         core.write(std::move(write), options, std::move(then));
       },
       std::move(done));
@@ -402,7 +404,7 @@ void Client::write(Write write, PutOptions options, Callback<PutResult> done) {
 
 void Client::scan(Range range, Cursor cursor, ScanOptions options, Callback<ScanPage> done) {
   impl_->submit<ScanPage>(
-      [range = std::move(range), cursor = std::move(cursor), options](
+      [range = std::move(range), cursor = std::move(cursor), options = std::move(options)](
           ClientCore& core, Callback<ScanPage> then) mutable {
         core.scan(std::move(range), cursor, options, std::move(then));
       },
@@ -481,7 +483,8 @@ void Client::write_many(std::vector<Write> writes, PutOptions options,
   using Many = ManyResults<PutResult>;
   const std::size_t count = writes.size();
   impl_->submit<Many>(
-      [writes = std::move(writes), options](ClientCore& core, Callback<Many> then) mutable {
+      [writes = std::move(writes), options = std::move(options)](ClientCore& core,
+                                                                 Callback<Many> then) mutable {
         call_many(core, &ClientCore::write, std::move(writes), options, std::move(then));
       },
       [done = std::move(done), count](Result<Many> all) mutable {

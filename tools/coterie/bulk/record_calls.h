@@ -29,7 +29,7 @@ class RecordCalls {
 class ClientCalls final : public RecordCalls {
  public:
   ClientCalls(client::Client& client, client::GetOptions get, client::PutOptions put)
-      : client_(client), get_(std::move(get)), put_(put) {}
+      : client_(client), get_(std::move(get)), put_(std::move(put)) {}
   void get(client::Key key, bool asks_all, client::Callback<client::GetResult> done) override {
     client_.get(std::move(key), asks_all ? client::GetOptions{.r = {client::Quorum::all}} : get_,
                 std::move(done));
