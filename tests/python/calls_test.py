@@ -116,7 +116,8 @@ class Blocking(unittest.TestCase):
         self.assertEqual(merged.expires_ms, resolved.values[0].expires_ms)
 
         self.make_siblings("old", "new")
-        newest = max(self.plain.get(self.key).values, key=lambda value: value.timestamp).data
+        # Two nodes can give the same timestamp within one millisecond. The greater value wins then.
+        _, newest = max((value.timestamp, value.data) for value in self.plain.get(self.key).values)
         self.assertEqual(self.plain.update(self.key, bytes.upper, resolver=coterie.keep_newest),
                          newest.upper())
         self.assertRaises(TypeError, self.plain.update, self.key, lambda _: None)
