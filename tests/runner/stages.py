@@ -61,6 +61,7 @@ class Run:
         self.chosen = set()
         self.later = []  # steps for which no process test waits
         self.has_style = False
+        self.has_releases = False
 
     def all_stages(self):
         began, head = time.monotonic(), occasional.MARK.clean_head()
@@ -114,9 +115,16 @@ class Run:
         if real and self.compile(build, build.targets_of(real)):
             self.lanes.begin([test for test in real if not test.needs_releases], scale)
             if mixed := [test for test in real if test.needs_releases]:
-                build_releases(build)
+                self.build_releases(build)
                 self.lanes.begin(mixed, scale)
         self.once_built(build, others, lambda: self.lanes.begin(others, scale))
+
+    def build_releases(self, build):
+        """Builds the old nodes, so that no test waits for a compiler. Tests report a failure."""
+        if not self.has_releases:
+            run_limited([sys.executable, "tests/process/releases.py"], build.environment(), ".",
+                        name="old releases: ninja in all", yields=True)
+        self.has_releases = True
 
     def once_built(self, build, tests, begin):
         """Builds the programs of these tests later, and then calls `begin`."""
@@ -131,12 +139,6 @@ class Run:
             self.tally.fail(f"{build.name}: build", "it failed", problem,
                             f"ninja -C {build.directory}")
         return problem is None
-
-
-def build_releases(build):
-    """Builds the old nodes, so that no test waits for a compiler. The tests report a failure."""
-    run_limited([sys.executable, "tests/process/releases.py"], build.environment(), ".",
-                name="old releases: ninja in all", yields=True)
 
 
 def left_out(names, stages):
