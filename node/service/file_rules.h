@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include "base/error.h"
 #include "base/wire/messages_registers.h"
 #include "node/registers/functions.h"
 
@@ -14,5 +15,10 @@ struct FileRules {
   std::optional<wire::Apply> (*apply)(wire::Apply apply,
                                       const registers::Function& function) = nullptr;
 };
+
+[[nodiscard]] inline Error files_refusal() {
+  return {.code = ErrorCode::refused,
+          .message = "this bucket holds files; change them through the S3 port"};
+}
 
 }  // namespace coterie::service

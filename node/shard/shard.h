@@ -26,6 +26,7 @@
 #include "node/peers/peer_links.h"
 #include "node/peers/shard_calls.h"
 #include "node/ports/native/native_protocol.h"
+#include "node/ports/native/range_removals.h"
 #include "node/service/admission.h"
 #include "node/service/change_numbers.h"
 #include "node/service/local_client.h"

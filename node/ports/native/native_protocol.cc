@@ -1,7 +1,6 @@
 #include "node/ports/native/native_protocol.h"
 
 #include <algorithm>
-#include <chrono>
 #include <optional>
 #include <string>
 #include <type_traits>
@@ -12,9 +11,7 @@
 #include "base/wire/codec.h"
 #include "base/wire/feature_bits.h"
 #include "base/wire/messages_accounts.h"
-#include "base/wire/write_window.h"
 #include "node/common/copy_health.h"
-#include "node/service/range_removal.h"
 #include "node/service/request.h"
 
 namespace coterie {
@@ -33,11 +30,6 @@ std::unexpected<Error> too_many_to_answer(std::size_t siblings) {
               "the key has " + std::to_string(siblings) +
                   " concurrent values, but an answer can hold at most " +
                   std::to_string(limits::siblings_a_frame));
-}
-
-Error files_refusal() {
-  return {.code = ErrorCode::refused,
-          .message = "this bucket holds files; change them through the S3 port"};
 }
 
 /// Serves a request that may write, unless only nodes may send it. `bucket` is null if it is
@@ -62,11 +54,8 @@ void serve_if_allowed(const NativeProtocol::Parts& parts, const Bucket* bucket,
     const auto taken = rules.apply ? rules.apply(request, function) : std::nullopt;
     if (taken) return parts.service.serve(call, *taken, parts.service.describe(*taken));
   }
-  parts.service.refuse(call, files_refusal());
+  parts.service.refuse(call, service::files_refusal());
 }
-
-/// A removal begins no further page after this time, or after half of its deadline.
-constexpr auto removal_time = std::chrono::milliseconds(1000);
 
 }  // namespace
 
@@ -228,48 +217,6 @@ void NativeProtocol::send(ConnectionId connection, std::uint64_t request_id,
 ConnectionLoad* NativeProtocol::load(ConnectionId connection) {
   auto* found = parts_.connections.find(connection);
   return found == nullptr ? nullptr : &found->load;
-}
-
-Result<const Bucket*> RangeRemovals::check(const wire::RemoveRange& range,
-                                           const Epoch& epoch) const {
-  const Bucket* bucket = epoch.bucket(range.bucket);
-  if (bucket == nullptr || bucket->is_system()) {
-    return fail(ErrorCode::unknown_bucket, "the bucket does not exist");
-  }
-  if (bucket->holds_files()) return std::unexpected(files_refusal());
-  if (bucket->is_staging()) {
-    return fail(ErrorCode::refused, "only a restore may write to a staging bucket");
-  }
-  if (running_ >= running_most) {
-    return std::unexpected(
-        Error{.code = ErrorCode::overloaded,
-              .message = "too many ranges are being deleted; nothing was executed",
-              .retry_after_ms = 100});
-  }
-  const auto in_time = check_window(range.not_after_ms, service::ms_since_1970(clock_.wall_now()));
-  return in_time ? Result<const Bucket*>(bucket) : std::unexpected(in_time.error());
-}
-
-void RangeRemovals::on_frame(ConnectionId connection, const wire::FrameHeader& header,
-                             BytesView body, const Epoch& epoch) {
-  const auto answer = [this, connection,
-                       id = header.request_id](const Result<wire::RemoveRangeReply>& reply) {
-    connections_.send(connection,
-                      reply ? wire::encode(*reply, {.request_id = id})
-                            : wire::encode(wire::to_reply(reply.error()), {.request_id = id}));
-  };
-  const auto range = wire::decode<wire::RemoveRange>(body);
-  if (!range) return answer(std::unexpected(range.error()));
-  const auto bucket = check(*range, epoch);
-  if (!bucket) return answer(std::unexpected(bucket.error()));
-  const auto half = std::chrono::milliseconds(header.deadline_ms / 2);
-  const Duration time = header.deadline_ms == 0 ? removal_time : std::min(half, removal_time);
-  ++running_;
-  service::remove_range(*requests_, clock_, **bucket, epoch.replicas(), *range, clock_.now() + time,
-                        [this, answer](const Result<wire::RemoveRangeReply>& reply) {
-                          --running_;
-                          answer(reply);
-                        });
 }
 
 }  // namespace coterie
