@@ -212,7 +212,7 @@ class PeerLinks {
   [[nodiscard]] static bool is_connected(const Peer& peer);
   [[nodiscard]] bool can_send(const Peer& known, Link& link);
   [[nodiscard]] const Link* find(const Target& target) const;
-  /// Returns null if this object has not opened the connection, or has closed it.
+  /// Returns the link that uses this outgoing connection, or null if there is none.
   [[nodiscard]] Link* link_of(ConnectionId connection) const {
     const auto found = dialled_.find(connection);
     return found == dialled_.end() ? nullptr : found->second;

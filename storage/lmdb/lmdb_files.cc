@@ -73,7 +73,7 @@ class Database final : public runs::SortedFile {
   const BytesView filter_;
 };
 
-/// Finds the databases and the single values of a file, and remembers the first error.
+/// Looks up LMDB databases and values while a file is opened. It keeps the first error.
 class Opening {
  public:
   explicit Opening(const MappedFile& file) : file_(file) {}

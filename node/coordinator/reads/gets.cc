@@ -450,7 +450,7 @@ bool Gets::move_on(Operation& get, const Now& now) {
     // For a weak read, assume the lowest possible W, because the bucket's W may have been lowered
     // since the read began. With an outdated W, read repair could wrongly conclude that the read
     // has seen every acknowledged write. A normal read is safe, because it raises its R to match
-    // the new W. A read with `local` or `each` has no W to compare with, and assumes 1, too.
+    // the new W. A read whose R is `local` or `each` cannot do that, so it also assumes W = 1.
     if (again.is_weak || again.r_sites != SiteQuorum::none) again.w = 1;
     again.plan(later.placement, later.owners, again, parts_.load);
     retry(get, next, again, now);

@@ -46,7 +46,7 @@ struct AskedRead {
   void need(transition::Needed needed, transition::Quorums of, const Owners& among);
 };
 
-/// How far a merged record has got on its way to an owner that lacks it.
+/// The state of the repair of one owner, which lacks the merged record.
 enum class Repair : std::uint8_t { none, sent, done, failed };
 
 /// The nodes that a get or a scan may ask under one configuration of its partition, and how many of

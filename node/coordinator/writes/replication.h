@@ -81,7 +81,7 @@ struct RunningPut : AskedPut, PutVotes {
 /// Returns the error of a put that may have taken effect.
 [[nodiscard]] Error unknown_outcome(std::string_view why);
 
-/// Brings the puts that have their dots to the other owners, and answers their clients. It counts
+/// Sends a put to the other owners after it has got its dot, and answers its clients. It counts
 /// votes, lets fallbacks stand in, follows changes of owners, and leaves hints. It never makes a
 /// dot, so nothing that it repeats can take effect twice.
 class Replication {
@@ -156,7 +156,7 @@ class Replication {
   [[nodiscard]] bool stand_in(RunningPut& put);
   void add_late_timer(const RunningPut& put, const Now& now);
 
-  // These functions continue a put under a later configuration.
+  // If the owners change during a put, these functions continue it with the new owners.
   [[nodiscard]] bool wait_for_ring(const TagParts& tag, RunningPut& put, const Error& error,
                                    const Now& now);
   [[nodiscard]] bool has_left(const RunningPut& put) const;

@@ -31,7 +31,7 @@ class NativeProtocol final : public service::ClientProtocol {
   explicit NativeProtocol(const Parts& parts);
   void set_view(std::shared_ptr<const RingView> view);
 
-  /// Serves a frame of one of the kinds that the table in shard.cc leads here.
+  /// Serves one frame. The table in shard.cc says which kinds of frame come here.
   void on_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
 
   [[nodiscard]] Result<service::Answer> to_answer(const wire::GetReply& reply) const override;

@@ -25,7 +25,7 @@ bool holds_no_data(BytesView key, BytesView record) {
          });
 }
 
-/// A batch on its way through the listeners.
+/// A batch of writes, as the listeners see and extend it.
 struct HeardWrites {
   Store& store;
   std::span<Write> writes;

@@ -27,7 +27,7 @@ class Requests {
 
   explicit Requests(Parts parts);
 
-  /// Serves a frame of one of the kinds that the table in shard.cc leads here.
+  /// Serves one frame. The table in shard.cc says which kinds of frame come here.
   void on_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
   void set_epoch(std::shared_ptr<const Epoch> epoch) { epoch_ = std::move(epoch); }
   [[nodiscard]] std::size_t size() const { return leases_.size(); }

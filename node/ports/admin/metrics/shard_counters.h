@@ -11,7 +11,7 @@ namespace coterie::admin {
 /// The answers to GET /v1/status (the node's own "report"), /v1/handoff, and so on.
 enum class Document : std::uint8_t { none, status, handoff, repair, scrub, compact, transfers };
 
-/// A number that each shard has. /metrics shows it for each shard, and a JSON document its sum.
+/// A counter of a shard. /metrics shows one value for each shard. JSON documents show the sum.
 struct ShardCounter {
   using Read = std::uint64_t (*)(const ShardStatus&);
   struct Field {

@@ -33,7 +33,7 @@ class InputTurns {
           for (const ConnectionId id : std::deque(queue_)) ask(id);
         }) {}
 
-  /// Queues the connection, if it is new. Returns true if it has a turn.
+  /// Adds the connection to the queue unless it is there. Returns true if it may read now.
   [[nodiscard]] bool ask(ConnectionId id) {
     const Instant now = clock_.now();
     if (queued_.insert(id).second) queue_.push_back(id);
