@@ -5,9 +5,9 @@
 
 #include "base/codec.h"
 #include "base/wire/batch.h"
-#include "base/wire/merging.h"
 #include "node/ports/rest/formats/texts.h"
-#include "node/ports/rest/session_step.h"
+#include "node/service/record_writes.h"
+#include "node/service/session_step.h"
 
 namespace coterie::rest {
 namespace {
@@ -63,52 +63,6 @@ wire::Step step_of(const RecordRequest& write) {
   return step;
 }
 
-void send_put(const Records& records, const RecordRequest& write, Records::Then then,
-              bool has_read = false) {
-  const SessionStep step(records.session, records.scope_of(write.key, write.sort_key));
-  auto take = [step, done = std::move(then)](const Result<wire::PutReply>& reply) mutable {
-    if (auto taken = step.take(reply); !taken) return done(std::unexpected(taken.error()));
-    done(RecordState{.context = reply->context,
-                     .siblings = reply->siblings,
-                     .outcomes = reply->outcomes,
-                     .is_weak = reply->weak,
-                     .stand_ins = reply->stand_ins,
-                     .version = reply->version});
-  };
-  const auto put = has_read ? &service::LocalClient::put_after_read : &service::LocalClient::put;
-  (records.client.*put)(
-      {.id = {},
-       .key = {records.bucket.id, write.key, write.sort_key},
-       .context = write.context ? BytesView(*write.context) : BytesView(),
-       .value = write.value,
-       .is_delete = write.kind == RequestKind::remove,
-       .w = records.quorums.w,
-       .durability = records.quorums.durability,
-       .time_to_live_ms = write.ttl_ms,
-       .sloppy = records.quorums.sloppy,
-       .is_change = write.kind == RequestKind::change,
-       .r = records.bucket.is_merging() ? records.quorum_before_write() : wire::Quorum{},
-       .expires_ms = write.expires_ms,
-       .session = step.demand()},
-      records.lifeline.guard(std::move(take)));
-}
-
-/// Reads the record, and replaces the values that it has.
-void replace_values(const Records& records, RecordRequest request, Records::Then then) {
-  Records reading = records;
-  reading.quorums.r = records.quorum_before_write();
-  const Bytes key = request.key;
-  const Bytes sort_key = request.sort_key;
-  reading.read(key, sort_key,
-               [records, write = std::move(request),
-                done = std::move(then)](const Result<RecordState>& read) mutable {
-                 if (!read || (write.kind == RequestKind::remove && read->values.empty()))
-                   return done(read);
-                 write.context = Bytes(read->context);
-                 send_put(records, write, std::move(done), true);
-               });
-}
-
 }  // namespace
 
 Result<void> Records::check(const RecordRequest& request) const {
@@ -139,7 +93,7 @@ wire::Quorum Records::quorum_before_write() const {
 void Records::read(BytesView key, BytesView sort_key, Then then, BytesView at_least) const {
   if (bucket.is_linearizable())
     return apply_step(*this, key, {.sort_key = sort_key}, std::move(then));
-  const SessionStep step(session, scope_of(key, sort_key));
+  const service::SessionStep step(session, scope_of(key, sort_key));
   auto take = [step, has_floor = !at_least.empty(),
                done = std::move(then)](const Result<wire::GetReply>& reply) mutable {
     if (auto taken = step.take(reply); !taken) return done(std::unexpected(taken.error()));
@@ -158,20 +112,33 @@ void Records::read(BytesView key, BytesView sort_key, Then then, BytesView at_le
              lifeline.guard(std::move(take)));
 }
 
-void Records::write(RecordRequest request, Then then) const {
+void Records::write(const RecordRequest& request, Then then) const {
   if (bucket.is_linearizable())
     return apply_step(*this, request.key, step_of(request), std::move(then));
-  const bool removes = request.kind == RequestKind::remove;
-  if (bucket.is_merging() && removes && !request.context) {
-    // A plain delete removes only what its context covers.
-    request.kind = RequestKind::change;
-    request.value = merging::encode({.operations = {{.verb = merging::Verb::remove_key}}});
-  }
-  // The coordinator of a merging bucket reads by itself, and with `lww` a later value wins anyway.
-  const bool replaces_by_itself =
-      bucket.is_merging() || (bucket.resolver == Resolver::lww && !removes);
-  if (request.context || replaces_by_itself) return send_put(*this, request, std::move(then));
-  replace_values(*this, std::move(request), std::move(then));
+  auto take = [done = std::move(then)](const Result<wire::PutReply>& reply) mutable {
+    if (!reply) return done(std::unexpected(reply.error()));
+    done(RecordState{.context = reply->context,
+                     .siblings = reply->siblings,
+                     .outcomes = reply->outcomes,
+                     .is_weak = reply->weak,
+                     .stand_ins = reply->stand_ins,
+                     .version = reply->version});
+  };
+  const wire::Put put{.id = {},
+                      .key = {bucket.id, request.key, request.sort_key},
+                      .context = request.context ? BytesView(*request.context) : BytesView(),
+                      .value = request.value,
+                      .is_delete = request.kind == RequestKind::remove,
+                      .w = quorums.w,
+                      .durability = quorums.durability,
+                      .time_to_live_ms = request.ttl_ms,
+                      .sloppy = quorums.sloppy,
+                      .is_change = request.kind == RequestKind::change,
+                      .r = quorum_before_write(),
+                      .expires_ms = request.expires_ms};
+  const service::RecordWrites writes{client, bucket, lifeline, session};
+  if (request.context) return writes.with_context(put, std::move(take));
+  writes.without_context(put, std::move(take));
 }
 
 Bytes context_of(std::uint64_t revision) {

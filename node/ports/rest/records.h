@@ -37,7 +37,7 @@ struct Records {
   }
   // These two call `then` later. A write must have passed check().
   void read(BytesView key, BytesView sort_key, Then then, BytesView at_least = {}) const;
-  void write(RecordRequest request, Then then) const;
+  void write(const RecordRequest& request, Then then) const;
 };
 
 /// In a linearizable bucket, a context is the revision at which the record was last written.

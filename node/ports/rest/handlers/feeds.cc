@@ -172,7 +172,7 @@ void use_reader(Exchange& exchange, RecordRequest request) {
   };
   const Records records{exchange.context().requests, *cursors, exchange.lifeline()};
   if (reads) return records.read(request.key, request.sort_key, std::move(then));
-  records.write(std::move(request), std::move(then));
+  records.write(request, std::move(then));
 }
 
 }  // namespace

@@ -9,7 +9,7 @@
 #include "node/ports/rest/exchange.h"
 #include "node/ports/rest/formats/json.h"
 #include "node/ports/rest/formats/queries.h"
-#include "node/ports/rest/session_step.h"
+#include "node/service/session_step.h"
 
 namespace coterie::rest {
 namespace {
@@ -44,8 +44,8 @@ void run_query(Exchange& exchange) {
                           ? values_in_body(exchange.body())
                           : values_in_url(exchange.request().query, asked);
   if (!exchange.accepts(values)) return;
-  const SessionStep step(exchange.session(),
-                         session::Scope::of_range(exchange.bucket().id, asked.key));
+  const service::SessionStep step(exchange.session(),
+                                  session::Scope::of_range(exchange.bucket().id, asked.key));
   wire::Find find = find_of(exchange.bucket().id, *values, asked);
   find.session = step.demand();
   exchange.context().finder.find(

@@ -104,7 +104,7 @@ void write_key(Exchange& exchange, RecordRequest::Kind kind) {
     if (!exchange.accepts(change)) return;
     write.value = *std::move(change);
   }
-  records.write(std::move(write), [&exchange, is_change](const Result<RecordState>& state) {
+  records.write(write, [&exchange, is_change](const Result<RecordState>& state) {
     if (exchange.accepts(state)) (is_change ? answer_change : answer_write)(exchange, *state);
   });
 }

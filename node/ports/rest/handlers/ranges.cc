@@ -12,9 +12,9 @@
 #include "node/ports/rest/formats/limits.h"
 #include "node/ports/rest/formats/texts.h"
 #include "node/ports/rest/records.h"
-#include "node/ports/rest/session_step.h"
 #include "node/service/local_client_limits.h"
 #include "node/service/range_removal.h"
+#include "node/service/session_step.h"
 
 namespace coterie::rest {
 namespace {
@@ -130,8 +130,8 @@ class RangeJob final : public Job {
   }
 
   void scan(std::uint32_t records) {
-    const SessionStep step(exchange_.session(),
-                           session::Scope::of_range(exchange_.bucket().id, asked_.key));
+    const service::SessionStep step(exchange_.session(),
+                                    session::Scope::of_range(exchange_.bucket().id, asked_.key));
     exchange_.context().requests.scan(
         {.bucket = exchange_.bucket().id,
          .partition = place_.partition,
@@ -299,8 +299,8 @@ void delete_range(Exchange& exchange) {
   if (!exchange.accepts(sort_keys) || !exchange.may(accounts::Role::write, asked.key)) return;
   const Clock& clock = exchange.context().loop.clock;
   const WallTime not_after = exchange.arrival() + stretched(limits::local_retry_time);
-  const SessionStep step(exchange.session(),
-                         session::Scope::of_range(exchange.bucket().id, asked.key));
+  const service::SessionStep step(exchange.session(),
+                                  session::Scope::of_range(exchange.bucket().id, asked.key));
   service::remove_range(
       exchange.context().requests, clock, exchange.bucket(), exchange.epoch().replicas(),
       {.bucket = exchange.bucket().id,

@@ -3,7 +3,7 @@
 #include "base/error.h"
 #include "base/session/memory.h"
 
-namespace coterie::rest {
+namespace coterie::service {
 
 /// Sends a session's floors with one request to the owners, and gives the receipt back to it.
 class SessionStep {
@@ -31,4 +31,4 @@ class SessionStep {
   session::Memory::Asked asked_;
 };
 
-}  // namespace coterie::rest
+}  // namespace coterie::service
