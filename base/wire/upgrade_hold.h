@@ -23,6 +23,7 @@ struct Release {
 inline constexpr auto held_releases = std::to_array<Release>({
     {"0.2.0", 2, sites_feature},
     {"0.3.0", 4, file_versions_feature},
+    {"0.4.0", 8, file_checksums_feature},
 });
 
 /// Returns the bits that a node sends. An empty `held_version` holds nothing back.

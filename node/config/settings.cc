@@ -317,8 +317,8 @@ void add_cluster(std::vector<Setting>& out) {
                  [](const Config& c) { return list_of(c.cluster.seeds); }});
   out.push_back(
       {"cluster", "hold_upgrade", "version",
-       "The release to which you may still go back: `\"0.3.0\"` or `\"0.2.0\"`. While any "
-       "member has this setting, the cluster begins to use no feature that this release "
+       "The release to which you may still go back: `\"0.4.0\"`, `\"0.3.0\"` or `\"0.2.0\"`. "
+       "While any member has this setting, the cluster begins to use no feature that this release "
        "cannot read.",
        set_with(
            held_version, [](Config & c) -> auto& { return c.cluster.hold_upgrade; }),

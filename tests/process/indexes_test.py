@@ -13,13 +13,12 @@ import httpx
 import namespaces
 import side_by_side
 from cluster import ADMIN, COTERIE, NODE, PATIENCE, run, wait_until
-from releases import HERE, node_of
+from releases import HERE, LAST_OF_0_3, node_of
 from safe_cluster import SafeCluster
 
 sys.path.append(str(HERE.parent / "python"))
 from local_nodes import LocalNodes, coterie  # noqa: E402
 
-LAST_WITHOUT_INDEXES = "e1142557"
 CUSTOMERS = ["ann", "bob", "eve"]
 CREATE = "index create orders by_customer --field customer --field number"
 # The record stores the escape, and the index stores "Interlaken". So a search for that word finds
@@ -416,7 +415,7 @@ class Indexes(unittest.TestCase):
 
     def test_a_node_of_an_earlier_release_must_be_upgraded_first(self):
         try:
-            program = node_of(LAST_WITHOUT_INDEXES)
+            program = node_of(LAST_OF_0_3)
         except SystemExit:
             self.skipTest("the history lacks that release")
         cluster = self.enterContext(SafeCluster(peers=2, partitions=16))

@@ -12,10 +12,13 @@ import subprocess
 import sys
 
 # Commits and versions, as in docs/guides/upgrade.md. The last release comes last.
-RELEASES = {"54e9ad5": "0.1.0", "04face73": "0.2.0", "87b83cfa": "0.2.0", "e1142557": "0.3.0"}
+RELEASES = {"54e9ad5": "0.1.0", "04face73": "0.2.0", "87b83cfa": "0.2.0", "e1142557": "0.3.0",
+            "e08cc222": "0.4.0"}
 LAST = os.environ.get("COTERIE_RELEASE", list(RELEASES)[-1])
 # The last release without sorted runs, snapshots, merging buckets, the autopilot and S3 policies.
 LAST_OF_0_2 = "87b83cfa"
+# The last release without indexes, sessions, rate limits, range deletes and the newer S3 checksums.
+LAST_OF_0_3 = "e1142557"
 HERE = pathlib.Path(__file__).resolve().parent
 NO_HISTORY = 77
 
@@ -43,4 +46,5 @@ def release_has(release, commit):
 
 if __name__ == "__main__":
     node_of(LAST)
+    node_of(LAST_OF_0_3)
     node_of(LAST_OF_0_2)

@@ -1,4 +1,4 @@
-"""An upgrade from the last release, while clients use Redis, files, a feed and accounts."""
+"""Upgrades from earlier releases, while clients use Redis, files, a feed and accounts."""
 
 import concurrent.futures
 import json
@@ -16,7 +16,7 @@ import redis
 from cluster import ADMIN, COTERIE, NODE, PATIENCE, run, wait_until
 from ports import free_ports
 from redis_cluster import ATOMIC, BUCKETS, EVENTUAL, PLAIN, SETTINGS
-from releases import HERE, LAST, LAST_OF_0_2, RELEASES, node_of
+from releases import HERE, LAST, LAST_OF_0_2, LAST_OF_0_3, RELEASES, node_of
 from safe_cluster import SafeCluster
 
 sys.path.append(str(HERE.parent / "s3"))
@@ -51,13 +51,13 @@ def fields_after(events):
 
 
 class FullCluster(S3Cluster):
-    """Four encrypted nodes of the last release, with three copies of each record."""
+    """Four encrypted nodes of an earlier release, with three copies of each record."""
 
-    def __init__(self):
+    def __init__(self, release):
         super().__init__(peers=4, shards=2, accounts=True)
         self.password = os.urandom(12).hex()
         for peer in self.peers:
-            peer.program = node_of(LAST)
+            peer.program = node_of(release)
             peer.ports["redis"] = free_ports(1)[0]
             self.append(peer, f'{BUCKETS}[redis]\nlisten = "{peer.address("redis")}"\n{SETTINGS}')
             self.set_storage_keys(peer, os.urandom(32).hex())
@@ -136,8 +136,27 @@ class Upgrade(unittest.TestCase):
         is_archive = "$Format:" not in (source / "meson.build").read_text()
         self.assertEqual(own_version()[1] is not None, is_archive or (source / ".git").exists())
 
+    def test_the_upgrade_can_be_held_at_the_last_release(self):
+        version = list(RELEASES.values())[-1]
+        cluster = self.enterContext(SafeCluster(peers=2, partitions=16))
+        new, old = cluster.peers
+        old.program = node_of(LAST)
+        old.start()
+        new.start(arguments=["--set", f"cluster.hold_upgrade={version}"])
+        cluster.wait_well()
+        self.assertIn(f"holds the upgrade at {version}, so that you can go back",
+                      cluster.admin("status")["problems"][0]["text"])
+        # The hold keeps back no feature of that release.
+        cluster.admin("index", "create", "default", "by_town", "--field=town")
+
     def test_no_request_fails_and_nothing_is_lost(self):
-        cluster = self.cluster = self.enterContext(FullCluster())
+        self.upgrade_under_work(LAST)
+
+    def test_no_request_fails_while_the_features_of_0_4_begin(self):
+        self.upgrade_under_work(LAST_OF_0_3)
+
+    def upgrade_under_work(self, release):
+        cluster = self.cluster = self.enterContext(FullCluster(release))
         cluster.start()
         self.assertEqual(cluster.signed("PUT", "/files").outcome, 200)
         self.prepare_redis()

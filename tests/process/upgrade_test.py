@@ -1,6 +1,6 @@
 """The steps of docs/guides/upgrade.md, beginning with nodes of an earlier release.
 
-They begin with the last release, and in `./check --long` also with each older one.
+They begin with the last release and with 0.3.0, and in `./check --long` with each release.
 """
 
 import os
@@ -11,7 +11,7 @@ import unittest
 
 from cluster import ADMIN, COTERIE, NODE, PATIENCE, run, wait_until
 from load import Load
-from releases import LAST, LAST_OF_0_2, RELEASES, node_of, release_has
+from releases import LAST, LAST_OF_0_2, LAST_OF_0_3, RELEASES, node_of, release_has
 from safe_cluster import SafeCluster
 
 FIRST_TO_DELETE_BUCKETS = "1b6c9efb"
@@ -203,11 +203,11 @@ class Upgrade(unittest.TestCase):
 
 
 def load_tests(loader, tests, _pattern):
-    if os.environ.get("COTERIE_TEST_SCALE") == "long":
-        for release in list(RELEASES)[:-1]:
-            case = type(f"UpgradeFrom{release}", (Upgrade,), {"release": release})
-            tests.addTests(loader.loadTestsFromTestCase(case))
-    else:
+    is_long = os.environ.get("COTERIE_TEST_SCALE") == "long"
+    for release in list(RELEASES)[:-1] if is_long else [LAST_OF_0_3]:
+        case = type(f"UpgradeFrom{release}", (Upgrade,), {"release": release})
+        tests.addTests(loader.loadTestsFromTestCase(case))
+    if not is_long:
         case = type("ConversionOfTables", (Upgrade,), {"release": LAST_OF_0_2})
         tests.addTest(case("test_tables_and_logs_of_the_release_are_opened"))
     return tests

@@ -21,7 +21,7 @@ from .requests import Operation, Request
 from .sessions import Session
 from .transactions import Applied, Found, Step
 
-__version__ = "0.4.0"
+__version__ = "0.5.0"
 
 __all__ = [
     "AccessDenied", "Applied", "AsyncBucket", "AsyncClient", "AsyncLock", "BadSession", "Bucket",
