@@ -54,11 +54,12 @@ sim_mix = executable('sim_mix',
   'indexes/activity.cc', 'indexes/catalog.cc',
   'merging/activity.cc', 'merging/ledger.cc', 'merging/restore.cc',
   'mix/episodes.cc', 'mix/recipe.cc', 'mix/records.cc', 'mix/run.cc', 'mix/scene.cc',
-  'ports/key_journal.cc', 'ports/large_changes.cc', 'ports/overwrites.cc', 'ports/transactions.cc',
+  'ports/key_journal.cc', 'ports/large_changes.cc', 'ports/overwrites.cc', 'ports/race_journal.cc',
+  'ports/races.cc', 'ports/transactions.cc',
   'programs/mix_main.cc', 'programs/timed_runs.cc', 'ranges/activity.cc', 'ranges/series.cc',
   'sessions/activity.cc', 'sites/at_risk.cc', 'sites/episodes.cc',
   cpp_args: test_args, implicit_include_directories: false, override_options: one_unit + unhurried,
-  link_with: sim_cluster_lib, dependencies: [admin, backup, client, node, redis_commands, s3_store, sim_env, plant])
+  link_with: sim_cluster_lib, dependencies: [admin, backup, client, node, redis_commands, rest, s3_store, sim_env, plant])
 # The name of the test, its focus, and its numbers of seeds: usually, and at the small scale.
 foreach run : [
   ['mix', 'all', '8', '1'],
@@ -67,6 +68,7 @@ foreach run : [
   ['feed with lost notes', 'lost-notes', '4', '2'],
   ['sites', 'sites', '27', '1'],
   ['ports', 'ports', '6', '1'],
+  ['races', 'races', '8', '1'],
   ['backups', 'backups', '16', '2'],
   ['large changes', 'large', '6', '1'],
   ['merging', 'merging', '16', '2'],

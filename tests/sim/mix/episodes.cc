@@ -79,6 +79,60 @@ void Episodes::stall() {
   scene_.become_alike();
 }
 
+/// A stall is just long enough that a node repeats its requests at another owner. Meanwhile the
+/// first owner may have executed them, and owners miss different writes.
+void Episodes::hiccups() {
+  SimWorld& world = scene_.cluster.world();
+  for (int count = 0; count < 8; ++count) {
+    const Duration time = draw(random_, 400ms, 1200ms);
+    const double share = 0.1 + 0.3 * random_.unit();
+    const SimNode* unheard = random_.chance(0.5) ? &scene_.some_member() : nullptr;
+    for (const SimNode* from : scene_.members()) {
+      for (const SimNode* to : scene_.members()) {
+        if (from == to || (from != unheard && !random_.chance(share))) continue;
+        world.link(from->index(), to->index()).is_blocked = true;
+        scene_.tell(to->name() + " hears nothing from " + from->name());
+      }
+    }
+    if (random_.chance(0.3)) {
+      const SimNode& node = scene_.some_member();
+      world.pause(node.index(), time);
+      scene_.tell(node.name() + " pauses");
+    }
+    ++scene_.tally["hiccups"];
+    scene_.run_for(time);
+    scene_.mend_links();
+    scene_.tell("the hiccup is over");
+    scene_.run_for(draw(random_, 200ms, 1s));
+  }
+  scene_.become_alike();
+}
+
+/// The node's frames are a little late before it goes, so that it takes many requests with it.
+/// It has not begun some of them, and has sent others to one or all of the other owners.
+void Episodes::node_away() {
+  SimWorld& world = scene_.cluster.world();
+  SimNode& node = scene_.some_member();
+  for (const auto& other : scene_.cluster.nodes()) {
+    world.link(node.index(), other->index()).delay_most += draw(random_, 0ms, 60ms);
+  }
+  scene_.away = &node;
+  scene_.run_for(1s);
+  const bool dies = random_.chance(0.5);
+  // A port gives a request up after ten seconds, so the node must sometimes stay away for longer.
+  const Duration time = random_.chance(0.3) ? 12s : 3s;
+  scene_.tell(node.name() + (dies ? " dies" : " freezes") + " for " + seconds_text(Instant(time)));
+  ++scene_.tally[dies ? "single nodes that died" : "single nodes that froze"];
+  dies ? scene_.crash(node) : world.pause(node.index(), time);
+  scene_.run_for(2s);
+  scene_.away = nullptr;
+  scene_.run_for(time - 2s);
+  scene_.mend_links();
+  scene_.start(node);
+  scene_.run_for(1s);
+  scene_.become_alike();
+}
+
 void Episodes::node_leaves() {
   const NodeId leaver = scene_.members().back()->id();
   const std::vector<plan::StagedChange> leave = {plan::Leave{leaver}};

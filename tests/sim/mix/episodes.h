@@ -16,6 +16,8 @@ class Episodes {
 
   void slow_node();
   void stall();
+  void hiccups();
+  void node_away();
   void node_leaves();
   void node_dies();
   void storm();

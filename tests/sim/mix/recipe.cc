@@ -8,9 +8,10 @@
 namespace coterie::sim {
 namespace {
 
-constexpr std::array feature_names = {"records", "registers", "overwrites", "transactions", "files",
-                                      "feeds",   "backups",   "merging",    "autopilot",    "large",
-                                      "disks",   "ranges",    "indexes",    "sessions"};
+constexpr std::array feature_names = {"records",   "registers", "overwrites", "transactions",
+                                      "files",     "feeds",     "backups",    "merging",
+                                      "autopilot", "large",     "disks",      "ranges",
+                                      "indexes",   "sessions",  "races"};
 
 /// Simulated disks are in memory, and a log fills each new segment with zeros.
 constexpr std::size_t small_segment_bytes = 1U << 20;
@@ -236,6 +237,12 @@ Recipe mixed_recipe(std::uint64_t seed) {
   }
   if (may_have && Random(seed ^ 0x696e6478).chance(0.5)) recipe.features.insert(Feature::indexes);
   if (may_have && Random(seed ^ 0x73657373).chance(0.5)) recipe.features.insert(Feature::sessions);
+  if (may_have && !recipe.has_trials() && Random(seed ^ 0x72616365).chance(0.5)) {
+    recipe.features.insert(Feature::races);
+    // The episode `slow_node` comes first, because it needs a cluster without other trouble.
+    const int place = recipe.has(Feature::transactions) ? 1 : 0;
+    recipe.episodes.insert(recipe.episodes.begin() + place, Episode::hiccups);
+  }
   return recipe;
 }
 
@@ -310,6 +317,32 @@ Recipe ports_recipe(std::uint64_t seed) {
   recipe.features = {Feature::overwrites, Feature::transactions};
   add_episodes(recipe, Episode::slow_node, 1);
   add_episodes(recipe, Episode::stall, 4);
+  return recipe;
+}
+
+Recipe races_recipe(std::uint64_t seed) {
+  Random random(seed ^ 0x72616365);
+  Recipe recipe = one_site(random, seed);
+  recipe.features = {Feature::races};
+  if (random.chance(0.3)) recipe.features.insert(Feature::merging);
+  recipe.storm.seconds = 10;
+  // Without hints, an owner stays behind until a comparison has reached it.
+  if (random.chance(0.3)) recipe.cluster.hints.hints = 0;
+  if (seed % 8 == 0) {
+    recipe.episodes = {Episode::hiccups};
+    mix_sites(recipe, random);
+    return recipe;
+  }
+  if (random.chance(0.6)) recipe.cluster.nodes = std::max<std::size_t>(recipe.cluster.nodes, 4);
+  // A node that refuses requests at random would fail plain puts by itself.
+  recipe.cluster.brakes = false;
+  recipe.episodes = {Episode::node_away, Episode::hiccups, Episode::stall, Episode::storm};
+  if (seed % 4 == 1) {
+    recipe.cluster.sloppy = true;
+    recipe.cluster.nodes = std::max<std::size_t>(recipe.cluster.nodes, 4);
+    recipe.cluster.hints = {};
+  }
+  if (random.chance(0.4)) recipe.storm.change_chance = 0.25;
   return recipe;
 }
 

@@ -28,6 +28,7 @@ enum class Feature : std::uint8_t {
   ranges,    // scans and deletes of ranges
   indexes,   // queries, while indexes come and go
   sessions,  // reads with R = 1 that must not go backwards
+  races,     // the HTTP port's code and the SDK, which write and delete the same records
 };
 
 /// What happens to the cluster while the clients work.
@@ -35,6 +36,8 @@ enum class Episode : std::uint8_t {
   calm,
   slow_node,      // one node's packets are late, or it stutters, or both
   stall,          // a node pauses, or links hold their frames back
+  hiccups,        // many short stalls, often of several links at once
+  node_away,      // one node dies or freezes, and returns after some seconds
   site_trouble,   // a site is cut off, or a node crashes
   site_change,    // the SiteScenario happens
   readers_leave,  // the readers of feeds stop until the end
@@ -120,6 +123,9 @@ struct Recipe {
   [[nodiscard]] bool has(Feature feature) const { return features.contains(feature); }
   /// Returns true if the run tries the autopilot or bad disks. It is then long, and may move data.
   [[nodiscard]] bool has_trials() const { return has(Feature::autopilot) || has(Feature::disks); }
+  [[nodiscard]] bool changes_owners() const {
+    return sites || storm.change_chance > 0 || has_trials();
+  }
   /// Returns the names of the features and of the cluster's properties.
   [[nodiscard]] std::vector<std::string> traits() const;
 };
@@ -132,6 +138,7 @@ struct Recipe {
 [[nodiscard]] Recipe feed_recipe(std::uint64_t seed);
 [[nodiscard]] Recipe sites_recipe(std::uint64_t seed);
 [[nodiscard]] Recipe ports_recipe(std::uint64_t seed);
+[[nodiscard]] Recipe races_recipe(std::uint64_t seed);
 [[nodiscard]] Recipe backups_recipe(std::uint64_t seed);
 [[nodiscard]] Recipe large_recipe(std::uint64_t seed);
 [[nodiscard]] Recipe merging_recipe(std::uint64_t seed);

@@ -13,10 +13,6 @@ bool has_storm(const Recipe& recipe) {
   return std::ranges::count(recipe.episodes, Episode::storm) != 0;
 }
 
-bool changes_owners(const Recipe& recipe) {
-  return recipe.sites || recipe.storm.change_chance > 0 || recipe.has_trials();
-}
-
 Workload::Settings workload_of(const Recipe& recipe) {
   Workload::Settings settings{.keys = 24, .think_most = 200ms};
   if (recipe.sites) {
@@ -24,8 +20,8 @@ Workload::Settings workload_of(const Recipe& recipe) {
   }
   settings.shares_buckets = recipe.has(Feature::feeds) || recipe.has(Feature::overwrites);
   // The oracles know only the first number of copies, so they could not judge other quorums.
-  if (changes_owners(recipe)) settings.own_quorum = 0;
-  if ((changes_owners(recipe) && has_storm(recipe)) || recipe.has_trials()) {
+  if (recipe.changes_owners()) settings.own_quorum = 0;
+  if ((recipe.changes_owners() && has_storm(recipe)) || recipe.has_trials()) {
     // A put may be repeated only at an owner, and the workload knows only the first owners.
     settings.tries_most = 1;
     settings.doubled = 0;
@@ -38,7 +34,7 @@ Workload::Settings workload_of(const Recipe& recipe) {
 RecordActivity::RecordActivity(Scene& scene)
     : scene_(scene), workload_(scene.cluster, scene.history, workload_of(scene.recipe)) {
   // Every site has at least two copies, so every write is on at least two owners.
-  if (changes_owners(scene.recipe)) scene.history.w_after_resize = 2;
+  if (scene.recipe.changes_owners()) scene.history.w_after_resize = 2;
   if (!scene.recipe.sites || scene.recipe.cluster.r_sites != scene.recipe.cluster.w_sites) return;
   for (const auto& node : scene.cluster.nodes()) {
     scene.history.local_sites[node->index()] = scene.site_of(*node);

@@ -18,6 +18,7 @@
 #include "tests/sim/mix/records.h"
 #include "tests/sim/ports/large_changes.h"
 #include "tests/sim/ports/overwrites.h"
+#include "tests/sim/ports/races.h"
 #include "tests/sim/ports/transactions.h"
 #include "tests/sim/ranges/activity.h"
 #include "tests/sim/sessions/activity.h"
@@ -81,6 +82,8 @@ class MixRun {
         return std::make_unique<RegisterActivity>(scene_);
       case Feature::overwrites:
         return make_overwrites(scene_);
+      case Feature::races:
+        return make_races(scene_);
       case Feature::transactions:
         return make_port_transactions(scene_);
       case Feature::large:
@@ -132,6 +135,10 @@ class MixRun {
         return episodes_.slow_node();
       case Episode::stall:
         return episodes_.stall();
+      case Episode::hiccups:
+        return episodes_.hiccups();
+      case Episode::node_away:
+        return episodes_.node_away();
       case Episode::site_trouble:
         return sites_->trouble();
       case Episode::site_change:

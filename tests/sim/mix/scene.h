@@ -30,6 +30,8 @@ class Scene {
   SimNode* dead = nullptr;
   /// The node of an episode `slow_node`, from shortly before it gets slow. Otherwise null.
   const SimNode* slow = nullptr;
+  /// The node of an episode `node_away`, from shortly before it goes. Otherwise null.
+  const SimNode* away = nullptr;
   /// The members whose disks the trials of the autopilot have taken, one after the other.
   std::set<NodeId> lost_disks;
   bool are_readers_away = false;

@@ -81,6 +81,17 @@ constexpr Floor ports_floors[] = {
     {"writes repeated with the SDK", 5},      {"keys purged after a slow write", 20},
     {"transactions beside a slow node", 500}, {"runs with more nodes than copies", 2},
 };
+constexpr Floor races_floors[] = {
+    {"raced records read", 4000},
+    {"values replaced before their put had an answer", 200},
+    {"deletes without a context", 400},
+    {"raced ranges deleted", 300},
+    {"deletes compared with the owners' records", 500},
+    {"plain puts that waited for that node", 20},
+    {"runs with more nodes than copies", 3},
+    {"runs with sloppy buckets", 2},
+    {"runs with sites", 1},
+};
 constexpr Floor backups_floors[] = {
     {"backups judged", 100},          {"snapshots without a node", 5},
     {"snapshots during a change", 5}, {"banks restored", 8},
@@ -145,6 +156,7 @@ constexpr Focus focuses[] = {
     {"feed", feed_recipe, feed_floors, 20},
     {"sites", sites_recipe, sites_floors, 27},
     {"ports", ports_recipe, ports_floors, 6},
+    {"races", races_recipe, races_floors, 8},
     {"backups", backups_recipe, backups_floors, 16},
     {"large", large_recipe, large_floors, 6},
     {"merging", merging_recipe, merging_floors, 16},
@@ -158,7 +170,7 @@ constexpr Focus focuses[] = {
 
 constexpr const char* mix_usage =
     "--focus NAME: all (the default), files, feed, sites, ports, backups, merging, autopilot,\n"
-    "  large, ranges, indexes, sessions, disks or lost-notes\n"
+    "  races, large, ranges, indexes, sessions, disks or lost-notes\n"
     "--minutes M: run fresh seeds, or those from --first on, for this time; go on after a crash\n"
     "--jobs J: with --minutes, how many seeds run at once\n";
 
