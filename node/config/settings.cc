@@ -393,7 +393,9 @@ void add_autopilot(std::vector<Setting>& out) {
 }
 
 void add_rest(std::vector<Setting>& out) {
-  out.push_back({"limits", "value_bytes", "bytes", "The largest value that a client may put.",
+  out.push_back({"limits", "value_bytes", "bytes",
+                 "The largest value that a client may put. Linearizable buckets take 4 MiB, unless "
+                 "you set a lower value here.",
                  set_with(
                      whole(1, static_cast<std::int64_t>(limits::value_bytes_most)),
                      [](Config & c) -> auto& { return c.limits.value_bytes; }),

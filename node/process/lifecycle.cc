@@ -126,6 +126,8 @@ ShardLifecycle::Options Lifecycle::options_of(ShardIndex shard, const Epoch& epo
   out.shard.shards = options_.identity.shards;
   out.shard.build = options_.build;
   out.shard.value_bytes = config.limits.value_bytes;
+  if (config.stated.contains("limits.value_bytes"))
+    out.shard.register_value_bytes = config.limits.value_bytes;
   out.shard.admission.bytes_a_shard = config.limits.in_flight_bytes;
   out.shard.slow = std::chrono::milliseconds(config.log.slow_ms);
   out.shard.upkeep = upkeep_of(config, options_.identity.shards);

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 
+#include "base/limits.h"
 #include "base/wire/batch.h"
 #include "base/wire/merging.h"
 #include "base/wire/messages.h"
@@ -74,6 +75,8 @@ namespace coterie::service {
   auto all = registers::steps_of(function, apply.arguments);
   if (!all) return apply;  // the function reports malformed arguments
   if (auto fits = check_values(all->batch, value_bytes); !fits) {
+    // No setting would help, so let the register name its own limit.
+    if (value_bytes >= limits::register_bytes) return apply;
     if (!may_be_import(function, all->batch, roles)) return std::unexpected(fits.error());
     // In a bucket that is set up as a database, collections have limits of their own.
     if (bucket->has_database_settings()) return apply;

@@ -109,8 +109,8 @@ void Service::serve(const Call& call, const wire::Apply& apply,
   if (!is_write(apply)) return execute(from_here(call), apply, function);
   Bytes arguments;
   const Bucket* bucket = epoch().bucket(apply.key.bucket);
-  const auto bounded =
-      with_value_limit(apply, function, parts_.roles, bucket, options_.value_bytes, arguments);
+  const auto bounded = with_value_limit(apply, function, parts_.roles, bucket,
+                                        options_.register_value_bytes, arguments);
   bounded ? execute(from_here(call), *bounded, function) : refuse(call, bounded.error());
 }
 

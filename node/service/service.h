@@ -75,6 +75,7 @@ class Service {
     ShardIndex shard;
     std::uint16_t shards = 1;
     std::uint64_t value_bytes = limits::value_bytes_default;
+    std::uint64_t register_value_bytes = limits::register_bytes;  ///< in linearizable buckets
     Admission::Limits admission;
     Duration slow{0};  ///< the threshold for counting a request as slow; 0 disables it
   };

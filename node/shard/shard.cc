@@ -161,6 +161,7 @@ service::Service::Options Shard::service_options() const {
           .shard = options_.shard,
           .shards = options_.shards,
           .value_bytes = options_.value_bytes,
+          .register_value_bytes = options_.register_value_bytes,
           .admission = options_.admission,
           .slow = options_.slow};
 }

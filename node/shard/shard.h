@@ -79,6 +79,7 @@ class Shard final : public TransportHandler {
     std::uint64_t doubt = 0;
     std::string build;
     std::uint64_t value_bytes = limits::value_bytes_default;
+    std::uint64_t register_value_bytes = limits::register_bytes;  ///< in linearizable buckets
     service::Admission::Limits admission;
     coordinator::Options coordinator;
     Upkeep::Options upkeep;

@@ -220,7 +220,7 @@ class Keys(WithCluster):
             self.assertIn("line 1", errors)
 
     def test_only_a_bucket_for_redis_takes_redis_keys_above_the_limit_of_a_value(self):
-        self.start(1)
+        self.start(1, settings=SETTINGS + f"[limits]\nvalue_bytes = {1 << 20}\n")
         client, lines = self.client(), pathlib.Path(self.cluster.path("lines"))
         large = "v" * ((1 << 20) + 1)
         client.hset("hash", "field", large)

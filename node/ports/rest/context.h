@@ -16,6 +16,7 @@
 #include "node/peers/shard_calls.h"
 #include "node/ports/http/connection.h"
 #include "node/service/local_client.h"
+#include "ring/bucket.h"
 
 namespace coterie::rest {
 
@@ -32,7 +33,8 @@ struct Context {
   NodeId self;
   ShardIndex shard;
   std::function<const RingView&()> view;
-  std::size_t value_bytes = 0;   ///< the limit of a value
+  std::size_t value_bytes = 0;           ///< the limit of a value
+  std::size_t register_value_bytes = 0;  ///< the same in a linearizable bucket
   std::size_t unread_bytes = 0;  ///< the limit of the answers that clients have not read yet
   MemoryGauge memory = {};
   bool requires_tls = false;  ///< if true, only local programs get plain connections
@@ -46,6 +48,10 @@ struct Context {
   std::size_t body_bytes = 0;    ///< of the requests in progress
   std::size_t result_bytes = 0;  ///< of the batches in progress
   std::size_t feeds = 0;
+
+  [[nodiscard]] std::size_t value_bytes_in(const Bucket& bucket) const {
+    return bucket.is_linearizable() ? register_value_bytes : value_bytes;
+  }
 };
 
 }  // namespace coterie::rest

@@ -141,7 +141,7 @@ void Exchange::find_bucket(Duration waited) {
 
 bool Exchange::fits(std::uint64_t body_bytes) {
   const bool is_value = route_->body == Route::Body::value;
-  const std::size_t most = is_value ? context_.value_bytes : limits::rest_json_bytes;
+  const std::size_t most = is_value ? context_.value_bytes_in(*bucket_) : limits::rest_json_bytes;
   if (route_->body == Route::Body::none && body_bytes > 0) {
     refuse(invalid("this request takes no body; to write a value, use PUT").error());
   } else if (body_bytes > most) {

@@ -132,6 +132,7 @@ struct ShardState {
                 .shard = parts.shard.options().shard,
                 .view = [&shard = parts.shard]() -> const RingView& { return shard.view(); },
                 .value_bytes = parts.shard.options().value_bytes,
+                .register_value_bytes = parts.shard.options().register_value_bytes,
                 .unread_bytes = parts.shard.options().memory.unread_bytes,
                 .memory = parts.shard.options().memory_gauge,
                 .requires_tls = node.requires_tls,

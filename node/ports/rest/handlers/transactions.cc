@@ -122,7 +122,8 @@ void run_transaction(Exchange& exchange) {
   }
   // The service would exempt the records of an import. No import uses this port.
   const wire::Transact all = steps_in(*transaction);
-  if (!exchange.accepts(service::check_values(all.batch, exchange.context().value_bytes))) return;
+  const std::size_t value_bytes = exchange.context().register_value_bytes;
+  if (!exchange.accepts(service::check_values(all.batch, value_bytes))) return;
   exchange.run(std::make_unique<TransactionJob>(exchange, *transaction, all));
 }
 
