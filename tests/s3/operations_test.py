@@ -364,26 +364,34 @@ class Operations(WithBucket):
             self.assertIn(b"<Key>a/b</Key>", self.cluster.signed("GET", "/", host).body)
             self.assertEqual(self.signed("GET", "a/b", {"Host": domain}).body, domain.encode())
 
+    def test_a_word_that_names_no_operation_is_ignored(self):
+        self.assertEqual(self.signed("PUT", "name?x-id=job-17", {}, b"data").status, 200)
+        for query in ("preview=", "unheardOf=&id=1", "v=2", "1700000000=", "events=a", "x-id=17",
+                      "x-id=GetObject", "x-id=GetUnheardOf", "content-type=&download=&v=&x-id="):
+            self.assertEqual(self.signed("GET", "name?" + query).body, b"data", query)
+            self.assertEqual(self.signed("HEAD", "name?" + query).status, 200, query)
+        for query in ("preview=", "marker=&prefix=", "key-marker=", "events=", "events=a&events=b",
+                      "list-type=2&nocache=", "list-type=1", "x-id=17"):
+            self.assertIn(b"<Key>name</Key>", self.signed("GET", "?" + query).body, query)
+        link = self.cluster.presigned("GET", f"/{self.bucket}/name?unheard-of=")
+        self.assertEqual(self.cluster.request("GET", link).body, b"data")
+
     def test_missing_features_are_refused_and_change_nothing(self):
         self.put("name")
         for method, name in (("PUT", "?logging="), ("DELETE", "?website="),
-                             ("GET", "name?annotation=&annotationName=a"), ("GET", "?list-type=3"),
-                             ("GET", "name?unheard-of="), ("GET", "?unheardOf=&id=1"),
-                             ("GET", "?x-id=ListDirectoryBuckets"), ("GET", "name?unheard2="),
+                             ("GET", "name?annotation=&annotationName=a"),
+                             ("GET", "?x-id=ListDirectoryBuckets"),
+                             ("GET", "name?x-id=GetObjectTagging"),
                              ("DELETE", "name?x-id=DeleteObjectTagging"),
-                             ("PUT", "name?x-id=CopyObject"), ("GET", "?events=a&events=b"),
+                             ("DELETE", "name?x-id=DeleteUnheardOf"),
+                             ("PUT", "name?x-id=CopyObject"),
+                             ("GET", "?events=s3%3AObjectCreated%3APut"),
                              ("GET", "?replication="), ("POST", "name?restore="),
                              ("PUT", "name?unheard-of="), ("DELETE", "name?unheard-of=")):
             self.assertEqual(self.signed(method, name).outcome, "NotImplemented", name)
         for header in ({"x-amz-rename-source": "other"}, {"x-amz-write-offset-bytes": "4"},
                        {"x-amz-object-lock-event-hold": "ON"}):
             self.assertEqual(self.signed("PUT", "name", header).outcome, "NotImplemented", header)
-        for name in ("name?x-id=GetObject", "name?v=2", "name?1700000000=", "?marker=&prefix=",
-                     "name?content-type=&download=&v=&x-id=", "?key-marker=", "name?events=a"):
-            self.assertEqual(self.signed("GET", name).status, 200, name)
-        self.assertEqual(self.signed("HEAD", "name?x-id=GetObject").status, 200)
-        link = self.cluster.presigned("GET", f"/{self.bucket}/name?unheard-of=")
-        self.assertEqual(self.cluster.request("GET", link).body, b"data")
         for feature in ({"ServerSideEncryption": "AES256"}, {"GrantRead": "id=other"},
                         {"ACL": "authenticated-read"}):
             self.refused("NotImplemented", "put_object", "name", **feature)

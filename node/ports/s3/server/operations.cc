@@ -132,20 +132,15 @@ constexpr std::string_view selectors =
 constexpr std::string_view harmless_parameters =
     " awsaccesskeyid content-md5 content-type expires partnumber signature versionid ";
 
-/// The parameters that clients may leave empty in a plain read or listing, in lower case: the
-/// arguments of S3's operations, and common words of links.
-constexpr std::string_view plain_arguments =
-    " annotation-prefix annotationname bucket-region content-type continuation-token delimiter "
-    "download encoding-type fetch-owner id key-marker marker max-annotation-results max-buckets "
-    "max-keys max-parts max-uploads part-number-marker partnumber prefix start-after "
-    "upload-id-marker v version-id-marker versionid ";
+/// The names of Amazon's operations begin with these words.
+constexpr std::string_view operation_verbs[] = {"Abort",   "Complete", "Copy",   "Create", "Delete",
+                                                "Get",     "Head",     "List",   "Put",    "Rename",
+                                                "Restore", "Select",   "Update", "Upload", "Write"};
 
 /// The name of a row, and another name that the parameter x-id may have for it.
 constexpr std::pair<std::string_view, std::string_view> other_ids[] = {
-    {"HeadObject", "GetObject"},
     {"CopyObject", "PutObject"},
     {"UploadPartCopy", "UploadPart"},
-    {"GetBucketLifecycle", "GetBucketLifecycleConfiguration"},
     {"PutBucketLifecycle", "PutBucketLifecycleConfiguration"}};
 
 /// The beginnings of the headers that ask for a missing feature.
@@ -169,21 +164,24 @@ std::unexpected<Failure> missing(const std::string& what) {
   return refusal(Fault::not_implemented, "Coterie does not implement " + what);
 }
 
-/// Amazon selects each new operation by a word without a value. But links also get such words, as
-/// in `?preview`. So the word counts only if a program has signed it in a header.
-bool may_be_new_selector(const Request& request, const std::string& name,
-                         const std::string& value) {
-  const std::string word = lower_case(name);
-  return request.has_header("authorization") && value.empty() && !word.empty() && word[0] >= 'a' &&
-         word.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == std::string::npos &&
-         !word.starts_with("x-") && !word.starts_with("response-") &&
-         !plain_arguments.contains(' ' + word + ' ');
+/// Returns true if `id` may name an operation that must not be taken for the one of `row`. A read
+/// does no harm, so only the known reads count for it.
+bool names_rival(std::string_view id, const Operation& row) {
+  if (row.method != "GET" && row.method != "HEAD") {
+    return std::ranges::any_of(operation_verbs,
+                               [id](std::string_view verb) { return id.starts_with(verb); });
+  }
+  const auto is_named = [&](const Operation& each) {
+    return each.name == id && each.method == row.method;
+  };
+  return id == "ListDirectoryBuckets" || std::ranges::any_of(table::rows, is_named);
 }
 
 /// Some SDKs name the operation in the parameter x-id. No other operation may run in its place.
 Outcome<const Operation*> match_id(const Request& request, const Operation& row) {
   const std::string_view id = request.parameter("x-id");
-  if (id.empty() || id == row.name || std::ranges::count(other_ids, std::pair(row.name, id)) > 0)
+  if (id.empty() || id == row.name || !names_rival(id, row) ||
+      std::ranges::count(other_ids, std::pair(row.name, id)) > 0)
     return &row;
   return missing("the operation " + std::string(id) + " by a request for " + std::string(row.name));
 }
@@ -195,7 +193,6 @@ Outcome<std::string> selector_of(const Request& request, Level level, bool only_
     if (is_selector(name)) {
       if (!selector.empty())
         return refusal(Fault::invalid_argument, "the URL names two operations");
-      if (name == "list-type" && value != "2") return missing("the list-type " + value);
       selector = name;
     } else if (!only_reads && !lower_case(name).starts_with("x-") &&
                !harmless_parameters.contains(' ' + lower_case(name) + ' ')) {
@@ -205,8 +202,8 @@ Outcome<std::string> selector_of(const Request& request, Level level, bool only_
   }
   if (!selector.empty()) return selector;
   for (const auto& [name, value] : request.query) {
-    // MinIO selects a stream of events by a parameter that has values, and may be repeated.
-    if (may_be_new_selector(request, name, value) || (name == "events" && level != Level::object))
+    // MinIO selects a stream of events by this parameter, which may be repeated.
+    if (name == "events" && value.starts_with("s3:") && level != Level::object)
       return missing("the parameter " + name);
   }
   return selector;
