@@ -73,6 +73,7 @@ foreach name, options : {
   'redis_layout': {},
   'redis_merging': {},
   'rates': {'needs': coterie_bench},
+  'restore_cost': {'sanitize': false},
   'redis_port': {'suites': ['asan', 'tsan']},
   'redis_server': {'suites': ['asan', 'tsan']},
   'redis_tools': {'suites': ['asan', 'tsan']},

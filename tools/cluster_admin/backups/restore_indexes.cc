@@ -4,7 +4,6 @@
 
 #include "base/limits/index_limits.h"
 #include "ring/index.h"
-#include "tools/cluster_admin/commands/index_command.h"
 #include "tools/cluster_admin/views/json.h"
 
 namespace coterie::admin_tool {
@@ -15,6 +14,21 @@ bool is_hashed(const Json* index) {
 }
 
 }  // namespace
+
+BucketsByName::BucketsByName(const Json& ring) {
+  for (const Json& bucket : ring.at("buckets"))
+    buckets_.emplace(bucket.at("name").get<std::string>(), &bucket);
+}
+
+const Json* BucketsByName::find(const std::string& name) const {
+  const auto found = buckets_.find(name);
+  return found == buckets_.end() ? nullptr : found->second;
+}
+
+Json BucketsByName::indexes_of(const std::string& name) const {
+  const Json* bucket = find(name);
+  return bucket == nullptr ? Json::array() : bucket->value("indexes", Json::array());
+}
 
 std::string index_words(const Json& index) {
   std::string fields;
@@ -27,10 +41,10 @@ std::string index_words(const Json& index) {
          (is_hashed(&index) ? " with --equal-only" : option);
 }
 
-Json indexes_after_restore(const RestoredBucket& bucket, const Json& ring) {
-  const Json present = indexes_in(ring, bucket.name);
+Json indexes_after_restore(const RestoredBucket& bucket, const BucketsByName& cluster) {
+  const Json present = cluster.indexes_of(bucket.name);
   // With --as, the bucket from which the backup was made has another name.
-  const Json under_old_name = indexes_in(ring, bucket.saved.at("name"));
+  const Json under_old_name = cluster.indexes_of(bucket.saved.at("name"));
   const Json& original = bucket.is_of_this_cluster ? under_old_name : present;
   Json out = bucket.saved.value("indexes", Json::array());
   for (Json& saved : out) {
@@ -58,7 +72,7 @@ Json indexes_after_restore(const RestoredBucket& bucket, const Json& ring) {
   return out;
 }
 
-std::vector<std::string> index_changes(const RestoredBucket& bucket, const Json& ring) {
+std::vector<std::string> index_changes(const RestoredBucket& bucket, const BucketsByName& cluster) {
   std::vector<std::string> out;
   const auto note_others = [&](const Json& some, const Json& known, const char* verb) {
     for (const Json& each : some) {
@@ -66,8 +80,8 @@ std::vector<std::string> index_changes(const RestoredBucket& bucket, const Json&
       out.push_back("the bucket " + bucket.name + verb + index_words(each));
     }
   };
-  const Json present = indexes_in(ring, bucket.name);
-  const Json restored = indexes_after_restore(bucket, ring);
+  const Json present = cluster.indexes_of(bucket.name);
+  const Json restored = indexes_after_restore(bucket, cluster);
   note_others(present, restored, " loses the index ");
   note_others(restored, present, " gets the index ");
   return out;
@@ -84,9 +98,11 @@ void warn_of_lost_indexes(const Options& options, const std::string& before,
   const Json now = Json::parse(asked->body, nullptr, false);
   const Json former = Json::parse(before, nullptr, false);
   if (!now.contains("buckets") || !former.contains("buckets")) return;
+  const BucketsByName present_buckets(now);
+  const BucketsByName former_buckets(former);
   for (const std::string& name : names) {
-    const Json kept = indexes_in(now, name);
-    for (const Json& each : indexes_in(former, name)) {
+    const Json kept = present_buckets.indexes_of(name);
+    for (const Json& each : former_buckets.indexes_of(name)) {
       const auto is_same = [&each](const Json& other) {
         // Only a hashed index answers fewer queries than the other forms.
         return other.at("name") == each.at("name") && other.at("fields") == each.at("fields") &&

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -8,6 +9,21 @@
 /// Decides which indexes a restored bucket has.
 namespace coterie::admin_tool {
 
+/// Finds the buckets of a /v1/ring document by name, without a search through all of them. The
+/// document must outlive this object.
+class BucketsByName {
+ public:
+  explicit BucketsByName(const Json& ring);
+
+  /// Returns null if there is no such bucket.
+  [[nodiscard]] const Json* find(const std::string& name) const;
+  /// Returns a JSON list, which is empty if there is no such bucket.
+  [[nodiscard]] Json indexes_of(const std::string& name) const;
+
+ private:
+  std::map<std::string, const Json*> buckets_;
+};
+
 struct RestoredBucket {
   const Json& saved;  ///< the bucket in the backup's description
   std::string name;   ///< its name after the restore
@@ -15,11 +31,11 @@ struct RestoredBucket {
 };
 
 /// Returns a JSON list: the indexes of the backup, and then the other ones of the replaced bucket.
-/// `ring` is the cluster's /v1/ring document.
-[[nodiscard]] Json indexes_after_restore(const RestoredBucket& bucket, const Json& ring);
+[[nodiscard]] Json indexes_after_restore(const RestoredBucket& bucket,
+                                         const BucketsByName& cluster);
 /// Returns a sentence for each index that the restore adds or removes.
 [[nodiscard]] std::vector<std::string> index_changes(const RestoredBucket& bucket,
-                                                     const Json& ring);
+                                                     const BucketsByName& cluster);
 
 /// Describes an index for the user.
 [[nodiscard]] std::string index_words(const Json& index);

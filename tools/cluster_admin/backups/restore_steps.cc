@@ -163,6 +163,7 @@ class BucketRestore : public RestoreSteps {
       return usage_error(options_, ("the backup has no bucket " + name).append("; it has:" + all));
     }
     if (!own_.new_name.empty()) rename_bucket();
+    for (std::size_t i = 0; i < names_.size(); ++i) places_[names_[i]] = i;
     const auto whole = check_files_stay_together(names_);
     if (!whole) return usage_error(options_, whole.error().message);
     return has_files() ? check_node_knows_files() : exit_well;
@@ -176,7 +177,7 @@ class BucketRestore : public RestoreSteps {
     copies_database_ = !std::exchange(buckets_.front()["redis_database"], Json()).is_null();
   }
 
-  [[nodiscard]] bool has_files() const { return std::ranges::count(names_, file_index_name) != 0; }
+  [[nodiscard]] bool has_files() const { return places_.contains(std::string(file_index_name)); }
 
   /// The asked node checks the other members when it finishes the restore. An older one would not.
   int check_node_knows_files() {
@@ -204,27 +205,28 @@ class BucketRestore : public RestoreSteps {
     if (!ring) return ring.error();
     bool has_number = false;
     for (const auto& present : ring->at("buckets")) {
-      const auto name = std::ranges::find(names_, present.at("name").get<std::string>());
-      if (name == names_.end()) continue;
-      const auto index = static_cast<std::size_t>(name - names_.begin());
+      const auto place = places_.find(present.at("name").get<std::string>());
+      if (place == places_.end()) continue;
+      const auto& [name, index] = *place;
       Json restored = buckets_[index];
       restored.update(staging_order(index, ring->at("cluster").at("replicas")));
       for (const char* setting : {"kind", "r", "w", "sloppy", "durability", "resolver",
                                   "time_to_live_s", "max_bytes", "evict", "redis_layout"}) {
         if (!present.contains(setting) || !restored.contains(setting)) continue;
         if (present[setting] == restored[setting]) continue;
-        checks_.note("the bucket " + *name + " gets " + setting + " = " + restored[setting].dump() +
+        checks_.note("the bucket " + name + " gets " + setting + " = " + restored[setting].dump() +
                      " in place of " + present[setting].dump());
       }
       // A restore keeps an existing rate limit, so report only a limit that the restore adds.
       for (const char* rate : {"max_requests_per_second", "max_bytes_per_second"}) {
         if (present.value(rate, Json()) != 0 || restored.value(rate, Json(0)) == 0) continue;
-        checks_.note("the bucket " + *name + " gets " + rate + " = " + restored[rate].dump());
+        checks_.note("the bucket " + name + " gets " + rate + " = " + restored[rate].dump());
       }
-      has_number |= note_database(*name, present, restored);
+      has_number |= note_database(name, present, restored);
     }
+    const BucketsByName cluster(*ring);
     for (std::size_t i = 0; i < names_.size() && knows_setting(*ring, "indexes"); ++i) {
-      for (const std::string& change : index_changes(restored_bucket(i, *ring), *ring))
+      for (const std::string& change : index_changes(restored_bucket(i, *ring), cluster))
         checks_.note(change);
     }
     if (copies_database_ && !has_number) {
@@ -274,7 +276,7 @@ class BucketRestore : public RestoreSteps {
     std::string names;
     for (const auto& bucket : ring->at("buckets")) {
       const auto name = bucket.at("name").get<std::string>();
-      const bool is_replaced = std::ranges::count(names_, name) != 0;
+      const bool is_replaced = places_.contains(name);
       const bool may_have_locks =
           bucket.value("kind", "") == "linearizable" && name != file_index_name;
       if (is_replaced && may_have_locks) names += " " + name;
@@ -293,7 +295,7 @@ class BucketRestore : public RestoreSteps {
     if (!cluster) return cluster.error();
     std::string used;
     for (const std::string& name : cluster->buckets()) {
-      if (std::ranges::count(names_, name) == 0) continue;
+      if (!places_.contains(name)) continue;
       const auto has_data = backup::holds_data(*cluster, name);
       if (!has_data) return backup_error(options_, has_data.error(), restore_again);
       if (*has_data) used += " " + name;
@@ -309,6 +311,7 @@ class BucketRestore : public RestoreSteps {
   int stage() {
     const auto ring = ask_json(options_, buckets_path);
     if (!ring) return ring.error();
+    const BucketsByName cluster(*ring);
     for (std::size_t i = 0; i < buckets_.size(); ++i) {
       Json order = staging_order(i, ring->at("cluster").at("replicas"));
       // Older nodes refuse these settings, and older backups lack them. Nodes then find the layout
@@ -318,7 +321,7 @@ class BucketRestore : public RestoreSteps {
             "max_requests_per_second", "max_bytes_per_second"}) {
         if (knows_setting(*ring, setting)) order[setting] = buckets_[i].value(setting, Json());
       }
-      Json indexes = indexes_after_restore(restored_bucket(i, *ring), *ring);
+      Json indexes = indexes_after_restore(restored_bucket(i, *ring), cluster);
       if (!indexes.empty() && knows_setting(*ring, "indexes")) {
         order["indexes"] = indexes.dump();
         staged_indexes_[i] = std::move(indexes);
@@ -335,8 +338,9 @@ class BucketRestore : public RestoreSteps {
     if (staged_indexes_.empty()) return exit_well;
     const auto ring = ask_json(options_, buckets_path);
     if (!ring) return ring.error();
+    const BucketsByName cluster(*ring);
     for (const auto& [at, indexes] : staged_indexes_) {
-      const Json wanted = indexes_after_restore(restored_bucket(at, *ring), *ring);
+      const Json wanted = indexes_after_restore(restored_bucket(at, *ring), cluster);
       for (const Json& staged : indexes) {
         const std::string name = staged.at("name");
         const Json* now = entry_named(wanted, name);
@@ -348,7 +352,8 @@ class BucketRestore : public RestoreSteps {
                               ", which would bring it back.\n" + restore_again);
         }
         // The staging bucket has no indexes if a member is too old to support them.
-        if (is_wanted || !has_index(*ring, staging_name(at), name)) continue;
+        if (is_wanted || entry_named(cluster.indexes_of(staging_name(at)), name) == nullptr)
+          continue;
         const auto dropped = send_index_drop(options_, staging_name(at), name);
         if (!dropped) return dropped.error();
       }
@@ -373,8 +378,9 @@ class BucketRestore : public RestoreSteps {
   int warn_of_lost_settings() {
     const auto ring = ask_json(options_, buckets_path);
     if (!ring) return ring.error();
+    const BucketsByName cluster(*ring);
     for (std::size_t i = 0; i < buckets_.size(); ++i) {
-      const Json* staged = entry_named(ring->at("buckets"), staging_name(i));
+      const Json* staged = cluster.find(staging_name(i));
       if (staged == nullptr) continue;
       const std::string compression = buckets_[i].value("compression", "none");
       const int feed = buckets_[i].value("feed_s", 0);
@@ -490,8 +496,9 @@ class BucketRestore : public RestoreSteps {
   // bucket.
   std::string run_ = checks_.staging_name();
   std::vector<Json> buckets_;
-  bool copies_database_ = false;    // true if --as gives a Redis database a new name
-  std::vector<std::string> names_;  // the final name of each bucket in buckets_
+  bool copies_database_ = false;               // true if --as gives a Redis database a new name
+  std::vector<std::string> names_;             // the final name of each bucket in buckets_
+  std::map<std::string, std::size_t> places_;  // from such a name to its place in buckets_
   /// The indexes of each staging bucket that has some, by the bucket's place in buckets_.
   std::map<std::size_t, Json> staged_indexes_;
   std::uint64_t records_ = 0;

@@ -138,7 +138,8 @@ int confirm_growth(const Options& options, const IndexOptions& own) {
   const Json* bucket = entry_named(known->at("buckets"), own.bucket);
   if (bucket == nullptr || bucket->value("max_bytes", Json(0)) == 0) return exit_well;
   // Do not ask if the node refuses the command, or only adds --plain-terms to an existing index.
-  if (bucket->at("kind") == "linearizable" || has_index(*known, own.bucket, own.name))
+  if (bucket->at("kind") == "linearizable" ||
+      entry_named(bucket->value("indexes", Json::array()), own.name) != nullptr)
     return exit_well;
   const std::string warning = "the entries of an index count for the size limit of the bucket " +
                               own.bucket + ", which may then " +
@@ -267,15 +268,6 @@ Result<Rendered> indexes_view(const std::string& document, bool use_color) {
     return Rendered{.text = table.text(use_color) + advice + silent_index_members(all),
                     .is_well = advice.empty()};
   });
-}
-
-Json indexes_in(const Json& ring, const std::string& bucket) {
-  const Json* found = entry_named(ring.at("buckets"), bucket);
-  return found == nullptr ? Json::array() : found->value("indexes", Json::array());
-}
-
-bool has_index(const Json& ring, const std::string& bucket, const std::string& name) {
-  return entry_named(indexes_in(ring, bucket), name) != nullptr;
 }
 
 std::expected<std::string, int> send_index_drop(const Options& options, const std::string& bucket,

@@ -13,11 +13,6 @@ namespace coterie::admin_tool {
 /// `corrupt` if the document is malformed.
 [[nodiscard]] Result<Rendered> indexes_view(const std::string& document, bool use_color);
 
-/// Returns the JSON list of a bucket's indexes in a /v1/ring document. The list is empty if the
-/// bucket does not exist.
-[[nodiscard]] Json indexes_in(const Json& ring, const std::string& bucket);
-[[nodiscard]] bool has_index(const Json& ring, const std::string& bucket, const std::string& name);
-
 /// Drops an index, and does not ask the user to confirm. Returns the node's answer. On failure,
 /// prints the error and returns the exit code.
 [[nodiscard]] std::expected<std::string, int> send_index_drop(const Options& options,
