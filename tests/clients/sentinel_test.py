@@ -174,12 +174,20 @@ class Sentinel(unittest.TestCase):
             self.assertEqual((record[9], pairs(record)["master-link-status"],
                               pairs(record)["flags"]), ("disconnected", "err", "slave"))
 
-    def test_only_the_ready_check_of_ioredis_lacks_the_role(self):
-        talk = self.talk("redis", PASSWORD)
-        self.assertIn("role:master", talk("info"))
-        talk = self.talk("redis", PASSWORD)
-        talk("client setinfo lib-name ioredis")
-        self.assertEqual(["role:" in talk("info") for _ in "12"], [False, True])
+    def test_the_ready_check_of_ioredis_lacks_the_role_only_when_it_wants_a_replica(self):
+        def ioredis(peer):
+            talk = self.talk("redis", PASSWORD, peer)
+            talk("client setinfo lib-name ioredis")
+            return talk
+
+        def has_role(talk):
+            return ["role:" in talk("info") for _ in "12"]
+
+        self.talk("redis", PASSWORD, peer=1)("sentinel slaves any")
+        self.assertEqual(has_role(ioredis(0)), [True, True])
+        ioredis(1)("sentinel slaves any")
+        wait_until(lambda: has_role(ioredis(0)) == [False, True], "the other node has heard of it")
+        self.assertEqual(has_role(self.talk("redis", PASSWORD)), [True, True])
 
     def test_stackexchange_learns_of_no_second_master(self):
         talk = self.talk("redis", PASSWORD)

@@ -150,9 +150,9 @@ Bytes layout_fields(const Context& context) {
 
 /// ioredis sends INFO to see whether a server is ready. It leaves a server with another role than
 /// it wants, but takes one without a role. So the Redis port serves as its master and its replica.
-bool is_ready_check(const Caller& caller) {
-  return !caller.has_asked_info && !caller.has_used_data &&
-         (caller.library.starts_with("ioredis") || caller.library.starts_with("iovalkey"));
+bool hides_role(const Context& context, const Caller& caller) {
+  return !caller.has_asked_info && !caller.has_used_data && caller.is_ioredis() &&
+         context.replicas_expected_until > context.clock.now();
 }
 
 Bytes role_fields(const Context& context, const Caller& caller, bool omits_role) {
@@ -224,7 +224,7 @@ bool Info::execute(const Command& command, Words words, Caller& caller, Done& do
   // Many clients send a bare INFO on each new connection, so that form must be quick.
   const bool is_bare = words.size() == 1;
   if (is_bare) question.sections = info_text::default_sections;
-  question.omits_role = is_bare && info_text::is_ready_check(caller);
+  question.omits_role = is_bare && info_text::hides_role(context_, caller);
   caller.has_asked_info = true;
   constexpr unsigned counted = 1U << info_text::keyspace | 1U << info_text::memory;
   const Instant now = context_.clock.now();

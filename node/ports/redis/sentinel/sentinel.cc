@@ -17,6 +17,12 @@ namespace {
 /// A name that is asked for again is shared again after this time, for nodes that have restarted.
 constexpr std::chrono::milliseconds name_refresh = std::chrono::seconds(10);
 
+/// How long the nodes expect ioredis at a replica after it has asked for one, and how often a shard
+/// tells them so.
+constexpr auto replica_wish_time = std::chrono::seconds(30);
+constexpr auto replica_wish_refresh = std::chrono::seconds(1);
+constexpr BytesView replica_wish_word = "replica";
+
 using InstanceFields = std::vector<std::pair<BytesView, Bytes>>;
 
 /// Keep the order of Redis Sentinel, because some libraries find a field by its position. There are
@@ -218,6 +224,7 @@ void Sentinel::answer(BytesView subcommand, Words words, const Caller& caller, R
     return reply.bulk(std::to_string(topology.master->port));
   }
   if (!topology.master) return reply.array(0);
+  if (caller.is_ioredis()) share_wish_for_replica();
   write_replicas(reply, topology, subcommand == "slaves");
 }
 
@@ -277,10 +284,23 @@ void Sentinel::share_names() {
   }
 }
 
+void Sentinel::share_wish_for_replica() {
+  const Instant now = context_.clock.now();
+  if (wish_shared_at_ > now - replica_wish_refresh) return;
+  wish_shared_at_ = now;
+  // A node that does not know this message takes the last word for a master's name, and drops it.
+  broadcasts_->send({.topic = Broadcasts::Topic::publish,
+                     .words = {Bytes(sentinel_hello_channel), Bytes(replica_wish_word), Bytes()}});
+}
+
 void Sentinel::hear(const Broadcasts::Message& message) {
   const auto& [topic, words] = message;
   if (topic != Broadcasts::Topic::publish || words.size() < 3) return;
   if (words[0] != sentinel_hello_channel) return;
+  if (words[1] == replica_wish_word) {
+    context_.replicas_expected_until = context_.clock.now() + replica_wish_time;
+    return;
+  }
   for (const Bytes& name : std::span(words).subspan(2)) {
     remember(asked_[words[1] == "0" ? 0 : 1], name);
   }

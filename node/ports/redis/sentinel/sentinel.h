@@ -3,6 +3,7 @@
 #include <array>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <set>
 
 #include "node/ports/redis/keyless/channels.h"
@@ -37,6 +38,8 @@ class Sentinel final : public Extension {
   /// Tells all shards of all nodes the new names, because a library may ask one node for the master
   /// and subscribe at the others.
   void share_names();
+  /// Tells all shards of all nodes that ioredis will soon connect to a replica.
+  void share_wish_for_replica();
   void hear(const Broadcasts::Message& message);
   [[nodiscard]] Announcer::Parts announcer_parts();
   void publish(const Topology& before, const Topology& after);
@@ -48,6 +51,7 @@ class Sentinel final : public Extension {
   Channels sentinel_port_;
   Channels strangers_;
   std::array<AskedNames, 2> asked_;  // by users, and by strangers
+  std::optional<Instant> wish_shared_at_;
   Alarm share_alarm_;
   Announcer announcer_;
 };

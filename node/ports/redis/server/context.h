@@ -130,6 +130,10 @@ struct Caller {
   Replies replies = Replies::on;
   bool is_muted = false;  ///< true if the running command sends no reply
   Tracking tracking = {};
+
+  [[nodiscard]] bool is_ioredis() const {
+    return library.starts_with("ioredis") || library.starts_with("iovalkey");
+  }
 };
 
 /// The bucket that a Redis database number maps to.
@@ -206,6 +210,9 @@ struct Context {
   MemoryPlan memory = {};
   /// Runs the requests that are too large for one round. If it is null, they are refused.
   std::shared_ptr<service::LocalClient::Fallback> large_changes = {};
+  /// Until this time, a connection of ioredis may expect a replica, because ioredis has asked a
+  /// Sentinel for one.
+  std::optional<Instant> replicas_expected_until = {};
 
   [[nodiscard]] Counters& own_counters() const { return counters[shard.value]; }
   [[nodiscard]] Standing standing() const { return requests.standing(service::Audience::redis); }
