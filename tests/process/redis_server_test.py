@@ -225,6 +225,53 @@ class Healthy(Served):
             client.pipeline().set("c", 1).flushall().publish("news", "flushed").execute()
             self.assertEqual(client.keys(), [])
 
+    def test_a_transaction_announces_its_writes_by_its_own_setting(self):
+        client, listener = self.client(), self.listener(1, "__keyevent@0__:*")
+        self.addCleanup(client.config_set, "notify-keyspace-events", "")
+
+        def events(pipeline, letters):
+            return pipeline.config_set("notify-keyspace-events", letters)
+
+        self.assertEqual(events(client.pipeline(), "E$").set("on", 1).execute(), [True, True])
+        events(client.pipeline(), "").set("off", 1).execute()
+        with client.pipeline() as loser:
+            loser.watch("off")
+            client.set("off", 2)
+            loser.multi()
+            self.assertRaises(redis.WatchError, events(loser, "E$").set("lost", 1).execute)
+        self.assertEqual(client.config_get("notify*"), {"notify-keyspace-events": ""})
+        events(client.pipeline().set("before", 1), "E$").execute()
+        events(client.pipeline().set("first", 1), "Eh").hset("second", "f", 1).execute()
+        self.assertEqual([self.heard(listener) for _ in range(3)], ["on", "first", "second"])
+
+    def test_a_transaction_uses_the_scripts_and_functions_of_its_earlier_commands(self):
+        client = self.client()
+        self.addCleanup(client.function_flush)
+        text = "return 7"
+        sha = client.script_load(text)
+
+        def results(*commands):
+            pipeline = client.pipeline()
+            for words in commands:
+                pipeline.execute_command(*words)
+            *replies, last = pipeline.set("last", 1).execute(raise_on_error=False)
+            self.assertIs(last, True)
+            return ["error" if isinstance(reply, Exception) else reply
+                    for words, reply in zip(commands, replies) if words in (by_hash, call)]
+
+        by_hash, flush, call = ("EVALSHA", sha, 0), ("SCRIPT", "FLUSH"), ("FCALL", "F", 0)
+        self.assertEqual(results(by_hash, flush, by_hash, ("SCRIPT", "LOAD", text), by_hash, flush,
+                                 by_hash, ("EVAL", text, 0), by_hash), [7, "error", 7, "error", 7])
+        self.assertEqual(results(("FUNCTION", "FLUSH"), call,
+                                 ("FUNCTION", "LOAD", library("return 1")), call,
+                                 ("FUNCTION", "LOAD", library("return 2")), call,
+                                 ("FUNCTION", "LOAD", "REPLACE", library("return 3")), call),
+                         ["error", 1, 1, 3])
+        other = "#!lua name=other\nredis.register_function('g', function() return 0 end)"
+        self.assertEqual(results(("FUNCTION", "LOAD", other), call,
+                                 ("FUNCTION", "DELETE", "test"), call), [3, "error"])
+        self.assertEqual(client.fcall("g", 0), 0)
+
     def test_every_node_calls_the_latest_function(self):
         clients = [self.client(i // 2, (PLAIN, ATOMIC)[i % 2]) for i in range(6)]
         for number, loader in enumerate(clients):

@@ -101,7 +101,7 @@ std::unique_ptr<PortServer> make_server(PortState& state, const Port::Parts& par
   context.large_changes = make_large_changes(parts, *requests);
   auto server = std::make_unique<Server>(
       std::move(context), std::move(requests), parts.streams,
-      [&](Context& kept) { return make_extensions(kept, shard, state.numbers); });
+      [&](Context& kept) { return make_extensions(kept, shard, state.numbers, thread_cpu_time); });
   server->start_adoption(shard.make_background_client(parts.seed + 1, state.numbers), state.interim,
                          state.propose);
   return server;

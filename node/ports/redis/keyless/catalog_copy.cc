@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <string>
 #include <utility>
 
 #include "base/limits/redis_limits.h"
@@ -49,10 +50,11 @@ std::vector<BucketId> catalog_candidates(const Context& context) {
 }
 
 CatalogCopy::CatalogCopy(Context& context, std::shared_ptr<service::LocalClient> requests,
-                         std::shared_ptr<Broadcasts> broadcasts)
+                         std::shared_ptr<Broadcasts> broadcasts, CpuClock cpu_clock)
     : context_(context),
       requests_(std::move(requests)),
       broadcasts_(std::move(broadcasts)),
+      cpu_clock_(cpu_clock),
       alarm_(context.clock, context.timers, [this] {
         has_waited_ = true;
         release(impatient_, impatient_.size());
@@ -250,13 +252,37 @@ void CatalogCopy::on_read(const Result<BytesView>& result) {
   }
 }
 
-Refusable<void> CatalogCopy::rewrite(std::vector<BytesView>& words) {
+Refusable<CatalogCopy::Callable> CatalogCopy::find_function(BytesView name,
+                                                            QueuedLibraries* queued) const {
+  const Bytes wanted = lower_case(name);
+  if (queued != nullptr && !queued->changes.empty()) {
+    if (queued->changes.size() > limits::redis_libraries) {
+      return std::unexpected("ERR in a transaction, FCALL may follow at most " +
+                             std::to_string(limits::redis_libraries) + " changes of libraries");
+    }
+    queued->libraries = libraries_after(queued->libraries ? *queued->libraries : libraries_,
+                                        queued->changes, cpu_clock_);
+    queued->changes.clear();
+  }
+  if (queued != nullptr && queued->libraries) {
+    for (const Library& library : *queued->libraries) {
+      for (const Library::Function& function : library.functions) {
+        if (is_word(function.name, wanted)) return Callable{&library, function.only_reads()};
+      }
+    }
+  } else if (const auto found = by_name_.find(wanted); found != by_name_.end()) {
+    return found->second;
+  }
+  return std::unexpected(Bytes(lua::no_function));
+}
+
+Refusable<void> CatalogCopy::rewrite(std::vector<BytesView>& words, QueuedLibraries* queued) {
   if (!calls_function(words)) return {};
   if (!failure_.empty()) return std::unexpected(failure_);
-  const auto found = by_name_.find(lower_case(words[1]));
-  if (found == by_name_.end()) return std::unexpected(Bytes(lua::no_function));
-  if (found->second.only_reads) words[0] = "fcall_ro";
-  rewritten_ = Bytes(words[1]) + '\n' + found->second.library->code;
+  const auto found = find_function(words[1], queued);
+  if (!found) return std::unexpected(found.error());
+  if (found->only_reads) words[0] = "fcall_ro";
+  rewritten_ = Bytes(words[1]) + '\n' + found->library->code;
   words[1] = rewritten_;
   return {};
 }

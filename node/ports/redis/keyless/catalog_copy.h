@@ -31,12 +31,12 @@ class CatalogCopy final : public Extension {
   using Then = std::move_only_function<void(const Result<BytesView>&)>;
 
   CatalogCopy(Context& context, std::shared_ptr<service::LocalClient> requests,
-              std::shared_ptr<Broadcasts> broadcasts);
+              std::shared_ptr<Broadcasts> broadcasts, CpuClock cpu_clock);
 
   bool execute(const Command& command, Words words, Caller& caller, Done& done) override;
   bool is_ready_for(Words words) override;
   void prepare(Words words, Done done) override;
-  Refusable<void> rewrite(std::vector<BytesView>& words) override;
+  Refusable<void> rewrite(std::vector<BytesView>& words, QueuedLibraries* queued) override;
 
   /// Executes the command of `request` on the catalog, and calls `then` during or after this call.
   /// The error is unsupported_version if there can be no catalog: no database is linearizable, or
@@ -73,10 +73,12 @@ class CatalogCopy final : public Extension {
   void hear(const Broadcasts::Message& message);
   void refresh();
   void on_read(const Result<BytesView>& result);
+  [[nodiscard]] Refusable<Callable> find_function(BytesView name, QueuedLibraries* queued) const;
 
   Context& context_;
   std::shared_ptr<service::LocalClient> requests_;
   std::shared_ptr<Broadcasts> broadcasts_;
+  CpuClock cpu_clock_;
   std::optional<Place> place_;
   Libraries libraries_;
   std::map<Bytes, Callable> by_name_;  // the functions, under their names in lower case

@@ -73,7 +73,8 @@ bool KeyEvents::execute(const Command& command, Words words, Caller& caller, Don
   append_notice(flush, {.kind = Notice::Kind::event, .event_class = EventClass::flush});
   const std::size_t databases = context_.database_names().size();
   for (std::size_t number = 0; number < databases; ++number) {
-    if (command.name == "flushall" || number == caller.database) send_events(number, flush);
+    if (command.name == "flushall" || number == caller.database)
+      send_events(number, flush, context_.event_setting);
   }
   return false;
 }
@@ -89,14 +90,14 @@ void KeyEvents::on_evicted(BucketId bucket, std::span<const BytesView> keys) {
                            .event_class = EventClass::evicted,
                            .at_ms = now_ms()});
   }
-  send(bucket, events);
+  send(bucket, events, context_.event_setting);
 }
 
-void KeyEvents::send(BucketId bucket, BytesView published) {
+void KeyEvents::send(BucketId bucket, BytesView published, BytesView setting) {
   context_.tracker->take_uses(bucket, published);
   // To follow expiry times, the shards need all events.
-  const bool needs_all = announces(context_.event_setting, EventClass::expired);
-  const bool needs_hashes = follows_fields(context_.event_setting);
+  const bool needs_all = announces(setting, EventClass::expired);
+  const bool needs_hashes = follows_fields(setting);
   Bytes events;
   const auto send_gathered = [&] {
     if (events.empty()) return;
@@ -104,7 +105,7 @@ void KeyEvents::send(BucketId bucket, BytesView published) {
     for (std::size_t number = 0; number < databases; ++number) {
       const auto database = context_.database(number);
       if (database && database->bucket == bucket)
-        return send_events(number, std::exchange(events, {}));
+        return send_events(number, std::exchange(events, {}), setting);
     }
   };
   ByteReader reader(published);
@@ -116,16 +117,16 @@ void KeyEvents::send(BucketId bucket, BytesView published) {
       broadcasts_->send({is_plain ? Broadcasts::Topic::publish : Broadcasts::Topic::shard_publish,
                          {Bytes(notice->subject), Bytes(notice->text)}});
     } else if (needs_all || (needs_hashes && may_concern_hash(*notice)) ||
-               announces(context_.event_setting, notice->event_class)) {
+               announces(setting, notice->event_class)) {
       append_notice(events, *notice);
     }
   }
   send_gathered();
 }
 
-void KeyEvents::send_events(std::size_t database, Bytes events) {
+void KeyEvents::send_events(std::size_t database, Bytes events, BytesView setting) {
   broadcasts_->send({Broadcasts::Topic::key_events,
-                     {context_.event_setting, std::to_string(database), std::move(events)}});
+                     {Bytes(setting), std::to_string(database), std::move(events)}});
 }
 
 void KeyEvents::hear(const Broadcasts::Message& message) {

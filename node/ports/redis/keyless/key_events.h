@@ -46,8 +46,8 @@ class KeyEvents final : public Extension {
     FieldTimes fields = {};     // in place of `expires_ms`, if the entry is for fields
   };
 
-  void send(BucketId bucket, BytesView published);
-  void send_events(std::size_t database, Bytes events);
+  void send(BucketId bucket, BytesView published, BytesView setting);
+  void send_events(std::size_t database, Bytes events, BytesView setting);
   void hear(const Broadcasts::Message& message);
   void change_setting(BytesView setting);
   void deliver(const Key& key, EventClass event_class, BytesView event);

@@ -53,7 +53,7 @@ void KnownScripts::prepare(Words words, Done done) {
       });
 }
 
-Refusable<void> KnownScripts::rewrite(std::vector<BytesView>& words) {
+Refusable<void> KnownScripts::rewrite(std::vector<BytesView>& words, QueuedLibraries* /*queued*/) {
   if (!is_word(words[0].substr(0, 4), "eval")) return {};
   const bool only_reads = is_word(words[0], "evalsha_ro");
   if (only_reads || is_word(words[0], "evalsha")) {

@@ -21,7 +21,7 @@ class KnownScripts final : public Extension {
   bool execute(const Command& command, Words words, Caller& caller, Done& done) override;
   bool is_ready_for(Words words) override;
   void prepare(Words words, Done done) override;
-  Refusable<void> rewrite(std::vector<BytesView>& words) override;
+  Refusable<void> rewrite(std::vector<BytesView>& words, QueuedLibraries* queued) override;
 
  private:
   struct Known {

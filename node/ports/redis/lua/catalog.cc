@@ -70,15 +70,20 @@ Bytes state_for(registers::Draft& draft, BytesView known) {
   return out;
 }
 
-/// Executes one FUNCTION command.
+/// Executes one FUNCTION command on the encoded libraries `stored`.
 class FunctionCommand {
  public:
-  FunctionCommand(registers::Draft& draft, Words words, Reply& reply, CpuClock cpu_clock)
-      : draft_(draft), words_(words), reply_(reply) {
-    effects_.cpu_clock = cpu_clock;
+  FunctionCommand(BytesView stored, Words words, Reply& reply, Effects& effects)
+      : stored_(stored), words_(words), reply_(reply), effects_(effects) {}
+
+  /// Returns the encoded libraries if the command has changed them. They are empty after a flush.
+  [[nodiscard]] std::optional<Bytes> run() {
+    dispatch();
+    return std::move(changed_);
   }
 
-  void run() {
+ private:
+  void dispatch() {
     const auto chosen = choose_subcommand(*find_command("function"), words_,
                                           {{"load", -3},
                                            {"delete", 3},
@@ -91,7 +96,7 @@ class FunctionCommand {
     if (!chosen) return reply_.append(chosen.error());
     if (*chosen == "kill") return reply_.error("NOTBUSY No scripts in execution right now.");
     if (*chosen == "flush") return flush();
-    auto stored = decode_libraries(value_at(draft_, catalog_libraries_key));
+    auto stored = decode_libraries(stored_);
     if (!stored) return reply_.error("ERR the stored functions are malformed; use FUNCTION FLUSH");
     all_ = *std::move(stored);
     if (*chosen == "load") return load();
@@ -101,7 +106,6 @@ class FunctionCommand {
     *chosen == "dump" ? dump() : count();
   }
 
- private:
   void load() {
     for (const BytesView option : words_.subspan(2, words_.size() - 3)) {
       if (is_word(option, "replace")) continue;
@@ -124,8 +128,7 @@ class FunctionCommand {
     if (!is_valid_flush(words_.subspan(1))) {
       return reply_.error("ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
     }
-    draft_.remove(catalog_libraries_key);
-    draft_.remove(fingerprint_key);
+    changed_.emplace();
     reply_.ok();
   }
 
@@ -238,15 +241,12 @@ class FunctionCommand {
         return refuse("ERR Function " + function.name + " already exists");
       }
     }
-    const Bytes bytes = encode(all_);
+    Bytes bytes = encode(all_);
     if (bytes.size() > limits::redis_library_bytes) {
       return refuse("ERR all libraries together may have " +
                     std::to_string(limits::redis_library_bytes) + " bytes");
     }
-    const Bytes fingerprint = lua::sha1_hex(bytes);
-    if (fingerprint == value_at(draft_, fingerprint_key)) return true;
-    draft_.put(catalog_libraries_key, bytes, 0);
-    draft_.put(fingerprint_key, fingerprint, 0);
+    changed_ = std::move(bytes);
     return true;
   }
 
@@ -255,12 +255,25 @@ class FunctionCommand {
     return false;
   }
 
-  registers::Draft& draft_;
+  BytesView stored_;
   Words words_;
   Reply& reply_;
-  Effects effects_;  // all libraries of one command share a budget of steps
+  Effects& effects_;  // all libraries of one command share a budget of steps
   Libraries all_;
+  std::optional<Bytes> changed_;
 };
+
+void store_libraries(registers::Draft& draft, BytesView bytes) {
+  if (bytes.empty()) {
+    draft.remove(catalog_libraries_key);
+    draft.remove(fingerprint_key);
+    return;
+  }
+  const Bytes fingerprint = lua::sha1_hex(bytes);
+  if (fingerprint == value_at(draft, fingerprint_key)) return;
+  draft.put(catalog_libraries_key, bytes, 0);
+  draft.put(fingerprint_key, fingerprint, 0);
+}
 
 std::optional<Bytes> read(registers::Draft& draft, Words words) {
   if (words[0] == "exists") return draft.get(catalog_presence_key) ? "1" : "";
@@ -308,11 +321,30 @@ Result<Bytes> run_catalog(registers::Draft& draft, BytesView arguments, CpuClock
     if (is_word(words[0], "function") && words.size() > 1 &&
         !(request->only_reads && changes_functions(words))) {
       Reply reply(request->version);
-      on_catalog::FunctionCommand(draft, words, reply, cpu_clock).run();
+      Effects effects;
+      effects.cpu_clock = cpu_clock;
+      const BytesView stored = on_catalog::value_at(draft, catalog_libraries_key);
+      if (const auto changed = on_catalog::FunctionCommand(stored, words, reply, effects).run())
+        on_catalog::store_libraries(draft, *changed);
       return reply.take();
     }
   }
   return fail(ErrorCode::invalid_argument, "the command for the Redis catalog is malformed");
+}
+
+Libraries libraries_after(const Libraries& libraries, std::span<const Bytes> commands,
+                          CpuClock cpu_clock) {
+  Effects effects;
+  effects.cpu_clock = cpu_clock;
+  Bytes stored = encode(libraries);
+  for (const Bytes& command : commands) {
+    ByteReader reader(command);
+    const auto words = read_command(reader);
+    Reply unused(Version::resp2);
+    if (auto changed = on_catalog::FunctionCommand(stored, words, unused, effects).run())
+      stored = *std::move(changed);
+  }
+  return decode_libraries(stored).value_or(Libraries());
 }
 
 std::optional<CatalogState> decode_catalog_state(BytesView bytes) {

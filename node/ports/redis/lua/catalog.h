@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 
 #include "base/error.h"
 #include "node/ports/redis/commands/command.h"
@@ -28,6 +29,11 @@ inline constexpr BytesView catalog_function_name = "redis-catalog";
 /// | read FINGERPRINT          | a CatalogState; see decode_catalog_state()              |
 [[nodiscard]] Result<Bytes> run_catalog(registers::Draft& draft, BytesView arguments,
                                         CpuClock cpu_clock = nullptr);
+
+/// Returns what `libraries` would be after these FUNCTION commands, which append_command() has
+/// encoded. The commands share the steps of one script.
+[[nodiscard]] Libraries libraries_after(const Libraries& libraries, std::span<const Bytes> commands,
+                                        CpuClock cpu_clock);
 
 struct CatalogState {
   Bytes event_setting = {};

@@ -322,7 +322,8 @@ void Batch::on_answer(Lane& lane, const Result<Answer>& answer) {
   if (lane.width > 0 && !tries_sharing && tells_width) {
     context_.pipeline_width.note(lane.width, !answer || answer->was_contested);
   }
-  if (answer && !answer->published.empty()) context_.publish(database_.bucket, answer->published);
+  if (answer && !answer->published.empty())
+    context_.publish(database_.bucket, answer->published, context_.event_setting);
   if (answer && !answer->replies.empty() && answer->replies.size() <= lane.sent) {
     const std::size_t count = answer->replies.size();
     lane.most = count < lane.sent ? 2 * count : std::max(lane.most, 2 * count);

@@ -152,7 +152,8 @@ void Blocked::on_answer(std::size_t index, const Result<wire::ApplyReply>& reply
   if (!reply && reply.error().code == ErrorCode::unknown_bucket && move_to_new_bucket()) return;
   const auto answer = answer_in(reply);
   if (!answer) return finish(error_reply(answer.error()));
-  if (!answer->published.empty()) context_.publish(database_.bucket, answer->published);
+  if (!answer->published.empty())
+    context_.publish(database_.bucket, answer->published, context_.event_setting);
   if (attempts_[index].kind == Attempt::Kind::peek) {
     has_hit_ = has_hit_ || integer_in(answer->reply) != 0;
   } else if (answer->must_wait) {

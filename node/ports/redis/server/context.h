@@ -193,7 +193,9 @@ struct Context {
   /// Sends unsolicited data, such as a published message, to a client. Never closes a connection.
   std::function<void(ConnectionId, BytesView)> push = {};
   /// Delivers what a command on this bucket has published (Answer::published) to the subscribers.
-  std::function<void(BucketId, BytesView)> publish = [](BucketId, BytesView) {};
+  /// The last argument is the value of notify-keyspace-events that holds for the command.
+  std::function<void(BucketId, BytesView, BytesView)> publish = [](BucketId, BytesView, BytesView) {
+  };
   Bytes event_setting = {};                ///< the value of notify-keyspace-events
   accounts::Accounts* accounts = nullptr;  ///< the user accounts; null if they are turned off
   std::shared_ptr<Mailbox> mailbox = {};   ///< lets other threads post tasks to this shard

@@ -33,12 +33,13 @@ JournalReader::Ask journal_calls(ShardCalls& calls) {
 }  // namespace
 
 Extensions make_extensions(Context& context, Shard& shard,
-                           const std::shared_ptr<service::ChangeNumbers>& numbers) {
+                           const std::shared_ptr<service::ChangeNumbers>& numbers,
+                           CpuClock cpu_clock) {
   const auto broadcasts = std::make_shared<Broadcasts>(context, shard.shard_calls());
   Extensions out;
   const std::shared_ptr requests = shard.make_background_client(context.random.next(), numbers);
   auto channels = std::make_unique<Channels>(context, broadcasts);
-  auto catalog = std::make_unique<CatalogCopy>(context, requests, broadcasts);
+  auto catalog = std::make_unique<CatalogCopy>(context, requests, broadcasts, cpu_clock);
   auto events = std::make_unique<KeyEvents>(context, requests, broadcasts, *channels);
   if (auto* evictions = shard.evictions()) {
     evictions->listen(std::bind_front(&KeyEvents::on_evicted, events.get()));

@@ -1,16 +1,25 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "node/ports/redis/server/context.h"
 #include "node/service/change_numbers.h"
+#include "redis_formats/catalog_records.h"
 
 namespace coterie {
 class Shard;
 }  // namespace coterie
 
 namespace coterie::redis {
+
+/// The libraries that an FCALL in a transaction sees, after the FUNCTION commands before it.
+struct QueuedLibraries {
+  /// The commands that `libraries` does not reflect yet, encoded by append_command().
+  std::vector<Bytes> changes;
+  std::optional<Libraries> libraries;  ///< nullopt until an FCALL follows a change
+};
 
 /// Handles a family of Redis commands that do not operate on individual keys. Each shard has its
 /// own instance.
@@ -34,7 +43,10 @@ class Extension {
 
   /// Lets the extension change a command that runs a script before it is executed, for
   /// example to turn EVALSHA into EVAL. The new `words` must stay valid until the next call.
-  virtual Refusable<void> rewrite(std::vector<BytesView>& /*words*/) { return {}; }
+  /// `queued` is null outside a transaction.
+  virtual Refusable<void> rewrite(std::vector<BytesView>& /*words*/, QueuedLibraries* /*queued*/) {
+    return {};
+  }
 
   /// Drops the extension's state for a connection. Called when the connection ends or sends RESET.
   virtual void forget(Caller& /*caller*/) {}
@@ -44,6 +56,7 @@ using Extensions = std::vector<std::unique_ptr<Extension>>;
 
 /// Makes the extensions of one shard, on its thread. All shards of a node share `numbers`.
 [[nodiscard]] Extensions make_extensions(Context& context, Shard& shard,
-                                         const std::shared_ptr<service::ChangeNumbers>& numbers);
+                                         const std::shared_ptr<service::ChangeNumbers>& numbers,
+                                         CpuClock cpu_clock);
 
 }  // namespace coterie::redis

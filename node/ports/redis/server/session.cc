@@ -312,8 +312,10 @@ Refusable<std::vector<BytesView>> Session::rewritten(const Command& command, Wor
     if (option != out.end()) out.erase(option, option + 2);
     return out;
   }
+  QueuedLibraries* queued = transaction_ == nullptr ? nullptr : &transaction_->libraries();
   for (const auto& extension : parts_.extensions) {
-    if (const auto done = extension->rewrite(out); !done) return std::unexpected(done.error());
+    if (const auto done = extension->rewrite(out, queued); !done)
+      return std::unexpected(done.error());
   }
   return out;
 }
@@ -403,7 +405,8 @@ void Session::extend_transaction(const Command& command, Words words) {
   if (!may_be_rewritten(command) || database->is_merging) {
     return answer(transaction_->queue(*database, command, words));
   }
-  const auto changed = rewritten(command, transaction_->with_loaded_script(words));
+  auto changed = transaction_->with_loaded_script(words);
+  if (changed) changed = rewritten(command, *changed);
   answer(changed ? transaction_->queue(*database, *find_command(changed->front()), *changed)
                  : transaction_->queue_failed(changed.error()));
 }

@@ -6,6 +6,8 @@
 
 #include "base/limits/redis_limits.h"
 #include "base/text/text.h"
+#include "node/ports/redis/commands/server.h"
+#include "node/ports/redis/formats/notices.h"
 #include "node/ports/redis/lua/script.h"
 #include "node/ports/redis/merging/refusals.h"
 #include "node/ports/redis/server/eventual.h"
@@ -36,37 +38,34 @@ bool needs_keys(const Command& command) {
 
 }  // namespace
 
+std::size_t Transaction::held_bytes() const {
+  return bytes_ + (late_.libraries.libraries ? limits::redis_library_bytes : 0);
+}
+
 void Transaction::begin(std::size_t number) {
   phase_ = Phase::queueing;
   first_number_ = selected_number_ = number;
 }
 
 std::optional<Bytes> Transaction::refusal_of_order(const Command& command) const {
-  BytesView earlier;
-  if (late_.keys && needs_keys(command)) {
-    earlier = "FLUSHALL";
-  } else if (late_.events && needs_keys(command) && may_write(command)) {
-    earlier = "CONFIG SET";
-  } else if (late_.functions && command.name.starts_with("fcall")) {
-    earlier = "FUNCTION";
-  } else if (late_.forgets_scripts && command.name.starts_with("evalsha")) {
-    earlier = "SCRIPT FLUSH";
-  } else {
-    return std::nullopt;
-  }
-  return "ERR in a transaction, '" + Bytes(command.name) + "' cannot follow " + Bytes(earlier) +
-         ", which would run after it; send " + Bytes(earlier) + " before MULTI";
+  if (!late_.keys || !needs_keys(command)) return std::nullopt;
+  return "ERR in a transaction, '" + Bytes(command.name) +
+         "' cannot follow FLUSHALL, which would run after it; send FLUSHALL before MULTI";
 }
 
-std::vector<BytesView> Transaction::with_loaded_script(Words words) const {
+Refusable<std::vector<BytesView>> Transaction::with_loaded_script(Words words) const {
   std::vector<BytesView> out(words.begin(), words.end());
   const bool only_reads = is_word(words[0], "evalsha_ro");
-  if (!only_reads && !is_word(words[0], "evalsha")) return out;
+  if ((!only_reads && !is_word(words[0], "evalsha")) || !failure_.empty()) return out;
   const auto found = late_.loaded_scripts.find(lower_case(words[1]));
-  if (found == late_.loaded_scripts.end() || !failure_.empty()) return out;
-  ByteReader reader(queued_[found->second].command);
+  if (found == late_.loaded_scripts.end()) {
+    if (late_.forgets_scripts) return std::unexpected(Bytes(lua::no_script));
+    return out;
+  }
+  const Queued& loader = queued_[found->second];
+  ByteReader reader(loader.command);
   out[0] = only_reads ? "eval_ro" : "eval";
-  out[1] = read_command(reader)[2];
+  out[1] = read_command(reader)[loader.is_on_data ? 1 : 2];
   return out;
 }
 
@@ -76,15 +75,37 @@ void Transaction::note_late(const Command& command, Words words) {
     late_.keys = late_.keys || !watched_.empty() ||
                  std::ranges::any_of(std::span(queued_).subspan(early_), &Queued::is_on_data);
     if (!late_.keys) early_ = queued_.size() + 1;
-  } else if (command.name == "config" && words.size() > 2 && is_word(words[1], "set")) {
-    late_.events = late_.events || is_word(words[2], "notify-keyspace-events");
-  } else if (command.name == "function") {
-    late_.functions = late_.functions || changes_functions(words);
-  } else if (command.name == "script" && is_word(words[1], "flush")) {
+  } else if (command.name == "config" && words.size() == 4 && is_word(words[1], "set") &&
+             is_word(words[2], "notify-keyspace-events")) {
+    if (auto setting = normal_event_setting(words[3])) late_.event_setting = std::move(setting);
+  } else if (command.name == "function" && changes_functions(words)) {
+    append_command(late_.libraries.changes.emplace_back(), words);
+    bytes_ += late_.libraries.changes.back().size();
+  } else if (command.name == "script" && is_word(words[1], "flush") &&
+             is_valid_flush(words.subspan(1))) {
     late_.forgets_scripts = true;
+    late_.loaded_scripts.clear();
   } else if (command.name == "script" && is_word(words[1], "load") && words.size() == 3) {
     late_.loaded_scripts[lua::sha1_hex(words[2])] = queued_.size();
   }
+}
+
+void Transaction::note_on_data(const Command& command, Words words) {
+  if (!failure_.empty()) return;
+  if (late_.forgets_scripts && (command.name == "eval" || command.name == "eval_ro"))
+    late_.loaded_scripts[lua::sha1_hex(words[1])] = queued_.size();
+  if (!may_write(command)) return;
+  if (late_.event_setting) {
+    event_letters_ = normal_event_setting(event_letters_ + *late_.event_setting).value_or("");
+  } else {
+    uses_present_events_ = true;
+  }
+}
+
+Bytes Transaction::event_setting() const {
+  if (!late_.event_setting) return context_.event_setting;
+  if (!uses_present_events_) return event_letters_;
+  return normal_event_setting(event_letters_ + context_.event_setting).value_or("");
 }
 
 bool Transaction::join(const Database& database, const Route& route) {
@@ -168,6 +189,7 @@ Bytes Transaction::queue(const Database& database, const Command& command, Words
     }
     if (failure_.empty()) reach_.add(database, command, words);
     only_reads_ = only_reads_ && !may_write(command);
+    note_on_data(command, words);
   }
   append_command(queued.command, words);
   return add(std::move(queued));
@@ -233,6 +255,7 @@ void Transaction::execute(const Database& database, Version version, Done done) 
     request.watched.push_back({key, revision});
     reach_.add(database.partition_key(key));
   }
+  request.wants_events = announces_any(event_letters_);
   auto call = reach_.call(context_, database, std::move(request));
   call.arguments += commands;
   reach_.send(context_, database, std::move(call),
@@ -242,7 +265,8 @@ void Transaction::execute(const Database& database, Version version, Done done) 
 }
 
 void Transaction::on_executed(BucketId bucket, const Result<Answer>& answer) {
-  if (answer && !answer->published.empty()) context_.publish(bucket, answer->published);
+  if (answer && !answer->published.empty())
+    context_.publish(bucket, answer->published, event_setting());
   if (!answer) {
     failure_ = error_reply(answer.error());
   } else if (answer->is_aborted) {

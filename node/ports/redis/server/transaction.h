@@ -5,14 +5,16 @@
 #include <optional>
 #include <vector>
 
+#include "node/ports/redis/server/extension.h"
 #include "node/ports/redis/server/routing.h"
 
 namespace coterie::redis {
 
 /// One Redis transaction, from the first WATCH or MULTI to the answer to EXEC. The commands that
 /// access data run atomically in one request. The connection executes the others, such as PUBLISH,
-/// afterwards. So a command on data is refused if it depends on an earlier one of those. Only a
-/// FLUSHALL before all commands on data runs first, unless keys are watched.
+/// afterwards. So the transaction notes what they will change, and its commands on data already use
+/// the new scripts, functions and setting of events. That cannot work for FLUSHALL. It runs first
+/// if no command on data and no WATCH precedes it; otherwise no command on keys may follow it.
 ///
 /// A queued SELECT changes the connection's database at once, so that the commands behind it are
 /// checked against the right one. All commands that need keys must use one database.
@@ -22,7 +24,7 @@ class Transaction : public std::enable_shared_from_this<Transaction> {
 
   explicit Transaction(Context& context) : context_(context) {}
   [[nodiscard]] Phase phase() const { return phase_; }
-  [[nodiscard]] std::size_t held_bytes() const { return bytes_; }
+  [[nodiscard]] std::size_t held_bytes() const;
 
   /// Executes WATCH in the database with this number. Calls `done` exactly once, during this call
   /// or after it.
@@ -30,11 +32,13 @@ class Transaction : public std::enable_shared_from_this<Transaction> {
              Done done);
   /// Executes MULTI in the database with this number.
   void begin(std::size_t number);
-  /// Returns an error if the command would run before a queued one on which it depends.
+  /// Returns an error if the command would run before a queued FLUSHALL.
   [[nodiscard]] std::optional<Bytes> refusal_of_order(const Command& command) const;
   /// Turns EVALSHA into EVAL if a queued SCRIPT LOAD has the script. The result points into `words`
-  /// and into this object, until the next command is queued.
-  [[nodiscard]] std::vector<BytesView> with_loaded_script(Words words) const;
+  /// and into this object, until the next command is queued. Fails if a queued SCRIPT FLUSH
+  /// forgets the script.
+  [[nodiscard]] Refusable<std::vector<BytesView>> with_loaded_script(Words words) const;
+  [[nodiscard]] QueuedLibraries& libraries() { return late_.libraries; }
   /// Adds a copy of the command to the transaction, and returns the answer: QUEUED or an error.
   [[nodiscard]] Bytes queue(const Database& database, const Command& command, Words words);
   /// Queues a SELECT of an available database.
@@ -87,10 +91,11 @@ class Transaction : public std::enable_shared_from_this<Transaction> {
   /// What the queued commands will change only after the commands on data have run.
   struct LateChanges {
     bool keys = false;
-    bool events = false;
-    bool functions = false;
+    std::optional<Bytes> event_setting;  // of the last CONFIG SET
+    QueuedLibraries libraries;
     bool forgets_scripts = false;
-    std::map<Bytes, std::size_t> loaded_scripts;  // from a hash to the index of its SCRIPT LOAD
+    // From a hash to the index of the command that has the script: SCRIPT LOAD or EVAL.
+    std::map<Bytes, std::size_t> loaded_scripts;
   };
 
   /// Returns false if the keys of `route` cannot be used together with the earlier keys.
@@ -100,6 +105,11 @@ class Transaction : public std::enable_shared_from_this<Transaction> {
                                                   Words words);
   /// Call this before a command that the connection will execute is added.
   void note_late(const Command& command, Words words);
+  /// Call this before a command on data is added.
+  void note_on_data(const Command& command, Words words);
+  /// Returns the value of notify-keyspace-events for the queued writes. If they lie on both
+  /// sides of a CONFIG SET, it has the letters of both values, so that no event is missed.
+  [[nodiscard]] Bytes event_setting() const;
   [[nodiscard]] Bytes add(Queued queued);
   void on_executed(BucketId bucket, const Result<Answer>& answer);
 
@@ -115,7 +125,9 @@ class Transaction : public std::enable_shared_from_this<Transaction> {
   std::vector<std::pair<Bytes, std::uint64_t>> watched_;
   std::vector<Queued> queued_;
   LateChanges late_;
-  std::size_t next_ = 0;   // all commands before this index have a reply
+  Bytes event_letters_;               // of the queued settings that a write follows
+  bool uses_present_events_ = false;  // true if a write follows no CONFIG SET
+  std::size_t next_ = 0;              // all commands before this index have a reply
   std::size_t early_ = 0;  // so many commands run before those on data; the last is FLUSHALL
   std::size_t bytes_ = 0;
   bool is_data_due_ = false;

@@ -153,11 +153,9 @@ TEST_CASE("the error of a write waits for the end of a long pipeline") {
   }
 }
 
-TEST_CASE("a transaction refuses a command that would overtake one on which it depends") {
+TEST_CASE("a transaction refuses a command that would overtake FLUSHALL") {
   for (const char* commands :
-       {"FLUSHALL\nSET b 1\n", "FLUSHALL\nGET a\n", "FLUSHALL\nEVAL 'return 1' 0\n",
-        "FUNCTION FLUSH\nFCALL f 0\n", "SCRIPT FLUSH\nEVALSHA 123 0\n",
-        "CONFIG SET notify-keyspace-events KEA\nDEL a\n"}) {
+       {"FLUSHALL\nSET b 1\n", "FLUSHALL\nGET a\n", "FLUSHALL\nEVAL 'return 1' 0\n"}) {
     CAPTURE(commands);
     Rig rig;
     const Bytes replies = rig("SELECT 1\nMULTI\nSET a 1\n" + Bytes(commands) + "EXEC\n");

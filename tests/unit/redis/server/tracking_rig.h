@@ -95,7 +95,10 @@ class TrackingRig {
     };
     Extensions out;
     out.push_back(std::make_unique<Tracker>(context, ask));
-    context.publish = std::bind_front(&Tracker::take_uses, context.tracker);
+    context.publish = [of_shard = context.tracker](BucketId bucket, BytesView published,
+                                                   BytesView) {
+      of_shard->take_uses(bucket, published);
+    };
     return out;
   }
   void replicate(const service::LocalClient::Call& call, BytesView stored) {
