@@ -81,6 +81,10 @@ foreach run : [
   test('sim ' + run[0], sim_mix, args: ['--focus', run[1], '--seeds', run[2], '--small', run[3]],
     suite: 'sim', timeout: 300)
 endforeach
+# Seeds that once failed. The file `corpus` has those of the cluster simulator.
+foreach seed : ['1862086144']
+  test('sim mix corpus ' + seed, sim_mix, args: ['--first', seed, '--seeds', '1'], suite: 'sim', timeout: 300)
+endforeach
 # The focus, the bug, the seed at which the search begins, and the number of seeds.
 foreach row : [
   ['files', 'swept upload', '1', '30'],

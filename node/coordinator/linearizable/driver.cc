@@ -120,6 +120,7 @@ void Driver::on_late(const Now& now) {
     ++parts_.counters.hedges;
     return follow(round_.ask_spared(), now);
   }
+  if (round_.must_ask_busy(now.time)) return follow(round_.ask_busy(now.time), now);
   if (!round_.is_late(now.time)) return;
   note_silence(now.time);
   if (round_.asked() != Ask::rest) return follow(round_.time_out(), now);

@@ -57,7 +57,7 @@ Result<Bytes> Round::read_own_copy() {
   copy_ = Copy::unreadable;
   if (!local) return std::unexpected(std::move(local.error()));
   copy_ = local->is_durable ? Copy::durable : Copy::unsynced;
-  own_digest_ = local->digest;
+  own_.digest = local->digest;
   return std::move(local->record);
 }
 
@@ -72,6 +72,8 @@ Round::Orders Round::ask(const Orders& orders, Instant now) {
   const Instant sent = parts_.options.running_now ? parts_.options.running_now() : now;
   late_at_ = sent + stretched(limits::register_patience);
   hedge_at_ = std::min(sent + shared_.partners.patience(), late_at_);
+  const bool is_vote = orders.ask == Ask::prepare || orders.ask == Ask::accept;
+  if (is_vote && has_slow_owner() && !is_self_slow()) busy_.begin(orders, sent);
   const bool may_spare =
       orders.ask == Ask::read && copy_ != Copy::unreadable && !shared_.partners.is_race();
   spared_ = may_spare ? shared_.partners.spare(owners_, unlikely_, proposer_.quorum()) : 0;
@@ -100,6 +102,14 @@ Round::Orders Round::ask_spared() {
   if (spared_ == 0 || proposer_.is_idle()) return {};
   wake_at(late_at_);
   return ask_others({.ask = Ask::read}, 0, std::exchange(spared_, 0));
+}
+
+Round::Orders Round::ask_busy(Instant now) {
+  const Places busy = busy_.take(now);
+  const Places self = 1U << owners_.self;
+  Orders next = ask_others(busy_.orders(), 0, busy & ~self);
+  if (next.ask != Ask::nothing || (busy & self) == 0) return next;
+  return ask_self(busy_.orders(), 0);
 }
 
 /// Sends one message to `owners`. An owner to which nothing can be sent counts as refusing.
@@ -155,30 +165,27 @@ Round::Orders Round::ask_self(const Orders& orders, std::size_t page) {
     return Orders{};
   };
   if (orders.ask == Ask::read && copy_ == Copy::durable) {
-    return proposer_.on_read(self, own_digest_);
+    return proposer_.on_read(self, own_.digest);
   }
   if (orders.ask == Ask::read || orders.ask == Ask::fetch) {
     const auto read = parts_.local.read(scope_, key, Durability::commit, tag);
     if (!read) return proposer_.on_refused(self);
     if (orders.ask == Ask::fetch) return proposer_.on_page(self, page, read->record);
-    own_digest_ = read->digest;
+    own_.digest = read->digest;
     return read->is_durable ? proposer_.on_read(self, read->digest) : await_disk();
   }
   if (orders.ask == Ask::prepare) {
     auto promised = parts_.local.promise(prepare_of(scope_, key, orders, full_, flush_), tag);
-    if (!promised) note_refusal(self, promised.error());
-    if (!promised || !promised->is_granted) {
-      return proposer_.on_refused(self, {.counter = promised ? promised->promised : 0});
-    }
-    own_record_ = std::move(promised->record);
-    return promised->is_durable ? proposer_.on_promise(self, own_record_) : await_disk();
+    if (!promised) return refuse(self, promised.error());
+    if (!promised->is_granted) return proposer_.on_refused(self, {.counter = promised->promised});
+    own_.record = std::move(promised->record);
+    return promised->is_durable ? proposer_.on_promise(self, own_.record) : await_disk();
   }
   const auto accepted =
       parts_.local.accept(write_of(scope_, key, orders, page, full_, flush_), tag);
   if (!accepted) {
     note_error(accepted.error());
-    note_refusal(self, accepted.error());
-    return proposer_.on_refused(self);
+    return refuse(self, accepted.error());
   }
   if (orders.ask == Ask::accept) proposer_.on_kept();
   return accepted->is_durable ? count(self, page, wire::ReplicaWriteReply{}) : await_disk();
@@ -193,8 +200,8 @@ std::optional<Round::Orders> Round::count(std::uint8_t place, std::size_t,
 
 std::optional<Round::Orders> Round::count(std::uint8_t place, std::size_t page, Durable) {
   if (asked_ == Ask::fetch) return std::nullopt;
-  if (asked_ == Ask::read) return proposer_.on_read(place, own_digest_);
-  if (asked_ == Ask::prepare) return proposer_.on_promise(place, own_record_);
+  if (asked_ == Ask::read) return proposer_.on_read(place, own_.digest);
+  if (asked_ == Ask::prepare) return proposer_.on_promise(place, own_.record);
   return count(place, page, wire::ReplicaWriteReply{});
 }
 
@@ -210,7 +217,6 @@ Round::Orders Round::count(std::uint8_t place, std::size_t page, const wire::Rep
 
 Round::Orders Round::count(std::uint8_t place, std::size_t, const Error& error) {
   note_error(error);
-  note_refusal(place, error);
   if (error.code == ErrorCode::stale_configuration) {
     if (error.generation == 0) parts_.outbox.seek_epoch(owners_.nodes[place], error.epoch);
     // The owner may have refused because it has seen a newer purge than this request has. The error
@@ -218,14 +224,19 @@ Round::Orders Round::count(std::uint8_t place, std::size_t, const Error& error) 
     // cannot read its own copy, it has no other way to learn the generation.
     heard_ = std::max(heard_, Generation{error.generation});
   }
-  return proposer_.on_refused(place);
+  return refuse(place, error);
 }
 
-void Round::note_refusal(std::uint8_t place, const Error& error) {
+Round::Orders Round::refuse(std::uint8_t place, const Error& error) {
+  if (busy_.defers(place, error)) {
+    wake_at(busy_.due());
+    return {};
+  }
   is_refused_ = true;
   full_.on_error(place, error);
   const bool passes = error.code == ErrorCode::outbid || error.code == ErrorCode::overloaded;
   if (passes && !waits_for_slow_) silent_ |= slow_;
+  return proposer_.on_refused(place);
 }
 
 Round::Orders Round::after_refusal() {
@@ -268,6 +279,7 @@ void Round::stop() {
   for (const std::uint64_t message : messages_) shared_.messages.release(message);
   messages_.clear();
   spared_ = 0;
+  busy_.end();
   asked_ = Ask::nothing;
 }
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "node/coordinator/common/parts.h"
+#include "node/coordinator/linearizable/busy_owners.h"
 #include "node/coordinator/linearizable/full_owners.h"
 #include "node/coordinator/linearizable/read_partners.h"
 #include "node/registers/proposer.h"
@@ -50,6 +51,8 @@ class Round {
   [[nodiscard]] Orders ask(const Orders& orders, Instant now);
   /// Sends the current read to the owners that it has spared so far.
   [[nodiscard]] Orders ask_spared();
+  /// Sends the current request again to the owners that were overloaded (BusyOwners).
+  [[nodiscard]] Orders ask_busy(Instant now);
   /// Asks the spared owners, and counts the silent ones as refusing. A refusal may come from a
   /// rival's ballot, and then a new round is quicker than waiting for a silent owner.
   [[nodiscard]] Orders after_refusal();
@@ -81,6 +84,9 @@ class Round {
   [[nodiscard]] bool has_slow_owner() const { return slow_ != 0; }
   [[nodiscard]] bool is_self_slow() const { return (slow_ >> owners_.self & 1) != 0; }
   [[nodiscard]] bool must_hedge(Instant now) const { return spared_ != 0 && now >= hedge_at_; }
+  [[nodiscard]] bool must_ask_busy(Instant now) const {
+    return now >= busy_.due() && !is_late(now);
+  }
   [[nodiscard]] bool is_late(Instant now) const { return now >= late_at_; }
   [[nodiscard]] FullOwners& full() { return full_; }
   [[nodiscard]] const std::string& last_error() const { return last_error_; }
@@ -95,7 +101,7 @@ class Round {
   Orders count(std::uint8_t place, std::size_t page, const wire::ReplicaReadReply& reply);
   Orders count(std::uint8_t place, std::size_t page, const wire::ReplicaWriteReply&);
   Orders count(std::uint8_t place, std::size_t, const Error& error);
-  void note_refusal(std::uint8_t place, const Error& error);
+  Orders refuse(std::uint8_t place, const Error& error);
   void wake_at(Instant time);
 
   Parts& parts_;
@@ -114,8 +120,10 @@ class Round {
   // What this node's copy said when the round began. A durable copy need not be read again.
   enum class Copy : std::uint8_t { unreadable, unsynced, durable } copy_ = Copy::unreadable;
   // This node's own answer to a prepare or a read. It is held here until the register is durable.
-  Bytes own_record_;
-  std::uint64_t own_digest_ = 0;
+  struct {
+    Bytes record;
+    std::uint64_t digest = 0;
+  } own_;
 
   Ask asked_ = Ask::nothing;
   std::vector<std::uint64_t> messages_;  // one for each page of the request
@@ -127,6 +135,7 @@ class Round {
   Instant late_at_;   // the deadline of the request, or the end of the pause
   std::string last_error_;
   FullOwners full_;
+  BusyOwners busy_;
 };
 
 }  // namespace coterie::coordinator

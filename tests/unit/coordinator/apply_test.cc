@@ -331,6 +331,46 @@ TEST_CASE("an owner that was overloaded is asked again before a slow owner answe
   CHECK(reply_of(world.answer(change)).results.at(0).value == "2");
 }
 
+TEST_CASE("a slow owner does not prolong the overload of a quick one") {
+  const Error overload{.code = ErrorCode::overloaded, .message = "busy"};
+  // Node 0 has the lease, so node 1 asks for promises first.
+  for (const std::size_t at : {0U, 1U}) {
+    for (const bool is_own_copy : {false, true}) {
+      CAPTURE(at);
+      CAPTURE(is_own_copy);
+      World world;
+      (void)world.now_at(0, add(1), 1);
+      world.owners[2].is_slow = true;
+      auto& error = is_own_copy ? world.nodes[at]->local_error : world.nodes[1 - at]->replica_error;
+      error = overload;
+      const auto change = world.apply(at, "k", add(1), {.id = {.high = 9, .low = 1}});
+      for (int turn = 0; turn < 40; ++turn) {
+        while (world.deliver([](const Message& message) { return message.to != 2; })) {
+        }
+        if (turn == 30) error.reset();
+        world.pass(10ms);
+      }
+      CHECK(reply_of(world.answer(change)).results.at(0).value == "2");
+    }
+  }
+}
+
+TEST_CASE("a slow owner's vote counts while a quick one stays overloaded") {
+  World world;
+  (void)world.now_at(0, add(1), 1);
+  world.owners[2].is_slow = true;
+  world.nodes[1]->replica_error = Error{.code = ErrorCode::overloaded, .message = "busy"};
+  const auto change = world.apply(0, "k", add(1), {.id = {.high = 1, .low = 2}});
+  for (int turn = 0; turn < 50; ++turn) {
+    while (world.deliver([](const Message& message) { return message.to != 2; })) {
+    }
+    world.pass(10ms);
+  }
+  CHECK(world.answer(change).times == 0);
+  world.deliver_all();
+  CHECK(reply_of(world.answer(change)).results.at(0).value == "2");
+}
+
 TEST_CASE("without a majority nothing is answered before the deadline, and then truthfully") {
   World world;
   (void)world.now_at(0, put("one"), 1);
