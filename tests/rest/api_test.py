@@ -5,7 +5,6 @@ import concurrent.futures
 import http.client
 import json
 import math
-import pathlib
 import re
 import socket
 import sys
@@ -26,45 +25,6 @@ def values_of(record):
 
 def records_in(pages):
     return [event for page in pages for event in page["events"] if event["kind"] == "record"]
-
-
-class StatedLimit(WithCluster):
-    """The operator has set limits.value_bytes, although only to its default."""
-
-    options = {"peers": 1}
-
-    @classmethod
-    def prepare(cls):
-        with open(cls.cluster.peers[0].config, "a", encoding="utf-8") as config:
-            config.write(f"[limits]\nvalue_bytes = {1 << 20}\n")
-        cls.cluster.start()
-
-    def test_the_limit_of_a_value_holds_in_linearizable_buckets(self):
-        most = "v" * (1 << 20)
-        put = {"op": "put", "key": self.key, "value": most}
-        append = {"op": "append", "key": self.key, "value": "v"}
-        other = {"op": "put", "key": self.key + " 2", "value": "v"}
-        self.gives(200, self.http.transact(put | {"value": most[1:]}, append))
-        for steps in ([put | {"value": most + "v"}], [append]):
-            self.gives("too_large", self.http.transact(*steps), "limits.value_bytes")
-            self.gives("too_large", self.http.transact(other, *steps), "limits.value_bytes")
-        self.gives("too_large", self.http.put("ordered", self.key, most + "v"))
-        self.assertIn("error", self.http.batch("ordered", [put | {"value": most + "v"}])[0])
-        self.gives("not_found", self.http.get("ordered", other["key"]))
-        path = pathlib.Path(self.cluster.directory, "large.tsv")
-        path.write_text(f"{self.key}\t{most}v\n")
-        code, out, errors = run([COTERIE, "import", "-b", "ordered", "--overwrite", str(path),
-                                 *self.cluster.seeds()])
-        self.assertNotEqual(code, 0)
-        self.assertIn("limits.value_bytes", out + errors)
-        self.assertEqual(len(self.http.get("ordered", self.key).body), len(most))
-
-    def test_the_limit_of_a_value_holds_for_records_that_look_like_redis_data(self):
-        self.cluster.create("jobs", "--kind", "linearizable", "--redis-database", "4")
-        element = {"op": "put", "key": self.key, "sort_key": "o\0" + "position",
-                   "value": "v" * ((1 << 20) + 1)}
-        for bucket in ("ordered", "jobs"):
-            self.gives("too_large", self.http.transact(element, bucket=bucket), "value_bytes")
 
 
 class Api(WithCluster):
@@ -91,23 +51,6 @@ class Api(WithCluster):
             pattern = re.escape(shown.replace("\n    ", "")).replace(r"\.\.\.", ".*")
             self.assertEqual(code, 0, errors)
             self.assertRegex(out.replace("\n", ""), f"^{pattern}$", command)
-
-    def test_a_linearizable_bucket_takes_values_of_4_mib(self):
-        most = "v" * (4 << 20)
-        put = {"op": "put", "key": self.key, "value": most}
-        append = {"op": "append", "key": self.key, "value": "v"}
-        self.gives(200, self.http.transact(put | {"value": most[1:]}, append))
-        self.gives("too_large", self.http.transact(append))
-        self.gives(204, self.http.put("ordered", self.key, most))
-        self.gives("too_large", self.http.put("ordered", self.key, most + "v"))
-        self.assertNotIn("error", self.http.batch("ordered", [put])[0])
-        self.assertIn("error", self.http.batch("default", [put])[0])
-        path = pathlib.Path(self.cluster.directory, "large.tsv")
-        path.write_text(f"{self.key} 2\t{most}\n")
-        code, _, errors = run([COTERIE, "import", "-b", "ordered", str(path),
-                               *self.cluster.seeds()])
-        self.assertEqual(code, 0, errors)
-        self.assertEqual(len(self.http.get("ordered", self.key + " 2").body), len(most))
 
     def test_answers_from_a_redis_database_say_so(self):
         self.cluster.create("cache", "--kind", "linearizable", "--redis-database", "3")

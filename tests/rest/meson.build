@@ -6,6 +6,7 @@ foreach name, options : {
   'merging': {},
   'typescript': {'sanitize': false},
   'upgrade': {},
+  'value_limit': {},
 }
   process_tests += [['http ' + name, files(name + '_test.py'), options]]
 endforeach

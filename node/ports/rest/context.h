@@ -34,7 +34,7 @@ struct Context {
   ShardIndex shard;
   std::function<const RingView&()> view;
   std::size_t value_bytes = 0;           ///< the limit of a value
-  std::size_t register_value_bytes = 0;  ///< the same in a linearizable bucket
+  std::size_t register_value_bytes = 0;  ///< in a linearizable bucket, except in a batch
   std::size_t unread_bytes = 0;  ///< the limit of the answers that clients have not read yet
   MemoryGauge memory = {};
   bool requires_tls = false;  ///< if true, only local programs get plain connections

@@ -80,10 +80,10 @@ class BatchJob final : public Job {
       return fail(ErrorCode::expired, "the batch took too long to begin this request");
     }
     if (request.kind != Kind::put && request.kind != Kind::remove && is_full()) return too_much();
-    const std::size_t value_bytes = exchange_.context().value_bytes_in(exchange_.bucket());
-    if (request.kind == Kind::put && request.value.size() > value_bytes) {
+    if (request.kind == Kind::put && request.value.size() > exchange_.context().value_bytes) {
       return fail(ErrorCode::too_large, "a value (limits.value_bytes) may have " +
-                                            std::to_string(value_bytes) + " bytes");
+                                            std::to_string(exchange_.context().value_bytes) +
+                                            " bytes");
     }
     if (auto fine = records_.check(request); !fine || !rate_error_) return fine;
     return std::unexpected(*rate_error_);
