@@ -16,6 +16,7 @@
 #include "base/env/posix/system.h"
 #include "base/env/tls/blocking_socket.h"
 #include "base/env/tls/tls.h"
+#include "base/text/text.h"
 
 namespace coterie::admin_tool {
 namespace {
@@ -92,16 +93,28 @@ bool is_health_check(const std::string& path) {
   return path == "/livez" || path == "/healthz";
 }
 
-/// Sends a GET, or a POST if there is a `document`. A health check carries no password.
+HttpRequest post_of(const std::string& path, const std::string& document) {
+  return {.method = "POST",
+          .path = path,
+          .headers = {{"Content-Type", "application/json"}},
+          .body = document};
+}
+
+/// A health check carries no password.
 Result<Fetched> send_request(const tool::Access& access, Duration patience, const Address& door,
-                             const std::string& path, const std::string* document = nullptr) {
+                             const HttpRequest& request) {
   try {
     DoorClient http(access, door, patience);
-    if (!access.account.user.empty() && !is_health_check(path))
+    if (!access.account.user.empty() && !is_health_check(request.path))
       http.set_basic_auth(access.account.user, access.account.password);
-    const auto send = [&](const httplib::Headers& headers) {
-      return document == nullptr ? http.Get(path, headers)
-                                 : http.Post(path, headers, *document, "application/json");
+    const auto send = [&](httplib::Headers headers) {
+      httplib::Request sent;
+      sent.method = request.method;
+      sent.path = request.path;
+      sent.headers = std::move(headers);
+      sent.headers.insert(request.headers.begin(), request.headers.end());
+      sent.body = request.body;
+      return http.send(sent);
     };
     const WallTime before = SystemClock().wall_now();
     auto answer = send({});
@@ -116,7 +129,9 @@ Result<Fetched> send_request(const tool::Access& access, Duration patience, cons
       return std::unexpected(
           http.tls_error().value_or(failure_of(answer.error(), taken < patience)));
     }
-    return Fetched{.status = answer->status, .body = answer->body, .at = before + taken / 2};
+    Fetched out{.status = answer->status, .body = answer->body, .at = before + taken / 2};
+    for (const auto& [header, value] : answer->headers) out.headers[lower_case(header)] = value;
+    return out;
   } catch (const std::exception& error) {
     return fail(ErrorCode::unavailable, error.what());
   }
@@ -126,7 +141,7 @@ Result<Fetched> send_request(const tool::Access& access, Duration patience, cons
 Result<void> check_node_at(const tool::Access& access, Duration timeout, const Address& address) {
   // Early releases have no /livez.
   for (const char* path : {"/livez", "/healthz"}) {
-    const auto answer = send_request(access, timeout, address, path);
+    const auto answer = send_request(access, timeout, address, {.path = path});
     if (!answer) return fail(ErrorCode::unavailable, answer.error().message);
     const auto document = nlohmann::json::parse(answer->body, nullptr, false);
     if (!document.contains("node") || !document.at("node").is_string()) continue;
@@ -136,15 +151,6 @@ Result<void> check_node_at(const tool::Access& access, Duration timeout, const A
   return fail(ErrorCode::unavailable,
               "no node of this cluster answers there, so the password was not sent; check "
               "advertise.admin");
-}
-
-Result<Fetched> fetch_within(const tool::Access& access, Duration patience, const Address& door,
-                             const std::string& path, const std::string* document = nullptr) {
-  if (!access.account.user.empty() && !is_health_check(path) && access.advertised.contains(door)) {
-    if (auto ours = check_node_at(access, patience, door); !ours)
-      return std::unexpected(std::move(ours.error()));
-  }
-  return send_request(access, patience, door, path, document);
 }
 
 template <class Ask>
@@ -177,27 +183,37 @@ tool::Access with_advertised_nodes(tool::Access access, const std::string& asked
   return access;
 }
 
+Result<Fetched> send_http(const tool::Access& access, const Address& address,
+                          const HttpRequest& request, Duration timeout) {
+  if (!access.account.user.empty() && !is_health_check(request.path) &&
+      access.advertised.contains(address)) {
+    if (auto ours = check_node_at(access, timeout, address); !ours)
+      return std::unexpected(std::move(ours.error()));
+  }
+  return send_request(access, timeout, address, request);
+}
+
 Result<Fetched> fetch(const tool::Access& access, const Address& door, const std::string& path) {
-  return fetch_within(access, answer_patience, door, path);
+  return send_http(access, door, {.path = path}, answer_patience);
 }
 
 std::vector<Result<Fetched>> fetch_all(const tool::Access& access,
                                        const std::vector<Address>& doors, const std::string& path,
                                        Duration timeout) {
-  return ask_all(doors,
-                 [&](const Address& door) { return fetch_within(access, timeout, door, path); });
+  return ask_all(
+      doors, [&](const Address& door) { return send_http(access, door, {.path = path}, timeout); });
 }
 
 std::vector<Result<Fetched>> post_all(const tool::Access& access, const std::vector<Address>& doors,
                                       const std::string& path, const std::string& document) {
   return ask_all(doors, [&](const Address& door) {
-    return fetch_within(access, answer_patience, door, path, &document);
+    return send_http(access, door, post_of(path, document), answer_patience);
   });
 }
 
 Result<Fetched> post_patiently(const tool::Access& access, const Address& door,
                                const std::string& path, const std::string& document) {
-  return fetch_within(access, decision_patience, door, path, &document);
+  return send_http(access, door, post_of(path, document), decision_patience);
 }
 
 }  // namespace coterie::admin_tool

@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -18,7 +19,20 @@ struct Fetched {
   std::string body;
   /// This machine's wall-clock time, halfway between the request and its answer.
   WallTime at;
+  std::map<std::string, std::string> headers{};  ///< the names are in lower case
 };
+
+struct HttpRequest {
+  std::string method = "GET";
+  std::string path{};  ///< may include a query string
+  std::map<std::string, std::string> headers{};
+  std::string body{};
+};
+
+/// Sends any request to the admin port or the HTTP port of a node, on a new connection. The errors
+/// are those of fetch().
+[[nodiscard]] Result<Fetched> send_http(const tool::Access& access, const Address& address,
+                                        const HttpRequest& request, Duration timeout);
 
 /// Returns `access` with the ids and admin addresses of the nodes in a /v1/status or /v1/members
 /// document, which the node at `asked` has sent. Use the result for requests to these addresses:
