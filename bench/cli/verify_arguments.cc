@@ -62,6 +62,10 @@ Result<std::vector<verify::QuorumPair>> quorum_pairs_of(const std::string& list)
               "--quorums takes 1 to " + std::to_string(quorum_pairs_most) + " pairs");
 }
 
+bool is_none(const std::vector<std::string>& list) {
+  return list.size() == 1 && list[0] == "none";
+}
+
 }  // namespace
 
 VerifyArguments::VerifyArguments(CLI::App& app)
@@ -83,9 +87,10 @@ void VerifyArguments::add_run_options() {
                        ->default_str("1m"),
                   {.unit = 1s, .least = 100ms, .most = 24h, .takes_parts = true});
   command_
-      .add_option("--workloads", workloads_,
-                  "all, or some of siblings, counters, sets, linearizable, bank, sessions, indexes "
-                  "and staleness, separated by commas")
+      .add_option(
+          "--workloads", workloads_,
+          "all, or some of siblings, counters, sets, linearizable, bank, sessions, indexes, "
+          "staleness and deletes, separated by commas")
       ->capture_default_str();
   command_
       .add_option("--quorums", quorums_,
@@ -110,6 +115,8 @@ void VerifyArguments::add_cluster_options() {
   };
   add_list("-s,--seed", seeds_, "client address of any node, as host:port; or set COTERIE_SEEDS");
   add_list("--admin", admin_, "admin address of any node, as host:port; or set COTERIE_ADMIN");
+  add_list("--http", http_,
+           "HTTP ports that half of the clients use, as host:port, or none [with --local: all]");
   command_.add_option("--site", site_, "site of the clients; a local quorum needs it");
   tool::add_profile_option(command_, profile_);
   tool::add_access_options(command_, out_.client.access);
@@ -152,8 +159,12 @@ Result<void> VerifyArguments::interpret_cluster() {
   out_.client.addresses = seeds->empty() ? tool::usual_addresses(tool::NodePort::client) : *seeds;
   out_.admin.addresses = admin->empty() ? tool::usual_addresses(tool::NodePort::admin) : *admin;
   if (!site_.empty()) out_.sites = {site_};
+  if (!is_none(http_)) out_.http.addresses = http_;
   for (verify::Ports* ports : {&out_.client, &out_.admin}) {
     if (auto done = tool::complete_access(ports->access); !done) return done;
+  }
+  out_.http.access = out_.admin.access;
+  for (const verify::Ports* ports : {&out_.client, &out_.admin, &out_.http}) {
     for (const std::string& text : ports->addresses) {
       if (auto address = Address::parse(text); !address) return std::unexpected(address.error());
     }
@@ -169,6 +180,11 @@ Result<void> VerifyArguments::interpret_local() {
     return fail(ErrorCode::invalid_argument,
                 "--local starts its own cluster, so omit --seed, --admin, --profile and --site. "
                 "The faults are drawn from --random-seed");
+  }
+  local_.has_http = http_.empty();
+  if (!http_.empty() && !is_none(http_)) {
+    return fail(ErrorCode::invalid_argument,
+                "--local knows the HTTP ports of its nodes, so --http can only be none");
   }
   if (faults_ != "none") {
     auto faults = chosen_of<verify::FaultKind>(verify::fault_names, "--faults", faults_);

@@ -33,6 +33,7 @@ class VerifyArguments {
   verify::LocalSettings local_;
   std::vector<std::string> seeds_;
   std::vector<std::string> admin_;
+  std::vector<std::string> http_;
   std::string profile_;
   std::string site_;
   std::string sites_;

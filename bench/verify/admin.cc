@@ -140,6 +140,18 @@ Result<void> Admin::delete_bucket(const std::string& name) const {
                           [](const Json& bucket) { return bucket.is_null(); });
 }
 
+Result<void> Admin::set_repairs_paused(bool is_paused) const {
+  const Json order = {{"action", is_paused ? "pause" : "resume"}};
+  Result<void> done;
+  for (const std::string& address : ports_.addresses) {
+    for (const char* path : {"/v1/handoff", "/v1/repair"}) {
+      const auto answer = ask({{address}, ports_.access}, path, order);
+      if (!answer) done = std::unexpected(answer.error());
+    }
+  }
+  return done;
+}
+
 Result<void> Admin::begin(const MemberChange& change) const {
   const auto id = member_at(ports_, change.address);
   if (!id) return std::unexpected(id.error());

@@ -35,6 +35,9 @@ class Admin {
   /// Succeeds also if there is no such bucket.
   [[nodiscard]] Result<void> delete_bucket(const std::string& name) const;
 
+  /// Pauses or resumes hints and comparisons of copies. This order goes to each node.
+  [[nodiscard]] Result<void> set_repairs_paused(bool is_paused) const;
+
   /// Stages and commits a change, unless it has begun already. You may repeat the call after
   /// errors.
   [[nodiscard]] Result<void> begin(const MemberChange& change) const;

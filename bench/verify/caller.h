@@ -6,9 +6,11 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "base/random.h"
+#include "bench/verify/http_client.h"
 #include "bench/verify/recorder.h"
 #include "client/client.h"
 
@@ -45,7 +47,7 @@ struct Known {
 
 /// One client of a workload. It makes one request at a time, and records each.
 struct Caller {
-  client::Client sdk;
+  std::variant<client::Client, HttpClient> port;
   Recorder& recorder;
   SessionShelf& shelf;
   Random random;
@@ -55,8 +57,21 @@ struct Caller {
   client::Session session{};
   std::optional<Known> kept{};  ///< an old context for a later write
 
-  /// Calls `send`, and records it as `operation`. After a success, `note` first adds the answer to
-  /// the operation. Returns the recorded operation.
+  /// Lets the SDK follow the ring. It has no thread of its own.
+  void poll() {
+    if (auto* sdk = std::get_if<client::Client>(&port)) sdk->poll({});
+  }
+
+  /// Goes on with the token of the last HTTP answer. The SDK updates a session by itself.
+  void take_token() {
+    auto* http = std::get_if<HttpClient>(&port);
+    const auto token = http != nullptr ? http->take_token() : std::nullopt;
+    // A session that loses its token reads as a new one would, and the check then reports that.
+    if (token) session = client::Session::resume(*token).value_or(client::Session::begin());
+  }
+
+  /// Calls `send` with the port, and records it as `operation`. After a success, `note` first adds
+  /// the answer to the operation. Returns the recorded operation.
   template <class Send, class Note>
   Operation record(const Area& area, Operation operation, const Send& send, const Note& note) {
     ++requests;
@@ -64,8 +79,10 @@ struct Caller {
     operation.client = number;
     operation.is_final = is_final;
     operation.start = recorder.now();
-    const auto answer = send();
+    const auto answer = std::visit(send, port);
     operation.end = recorder.now();
+    if (const auto* http = std::get_if<HttpClient>(&port)) operation.route = http->route();
+    take_token();
     if (answer) {
       note(operation, *answer);
     } else {

@@ -4,6 +4,8 @@
 #include <array>
 #include <chrono>
 #include <set>
+#include <utility>
+#include <variant>
 
 #include "bench/verify/workloads.h"
 
@@ -30,6 +32,7 @@ constexpr std::array<WorkloadRow, workload_names.size()> workload_rows{{
     {BucketKind::indexed, sessions_step, nullptr},
     {BucketKind::indexed, indexes_step, read_record},
     {BucketKind::siblings, staleness_step, nullptr},
+    {BucketKind::siblings, deletes_step, read_record},
 }};
 constexpr std::array<std::string_view, 5> bucket_names{"siblings", "indexed", "lww", "merge",
                                                        "linearizable"};
@@ -73,6 +76,15 @@ std::vector<PlannedPart> plan_parts(const Settings& settings, std::uint32_t copi
       add({.variant = "siblings"}, kind, {1});
       add({.variant = "lww", .is_last_write_wins = true}, BucketKind::lww, {1});
       add({.variant = "merge"}, BucketKind::merge, {1});
+    } else if (workload == Workload::deletes && settings.http.addresses.empty()) {
+      say("the workload deletes is left out, because it needs --http");
+    } else if (workload == Workload::deletes) {
+      add({.variant = "siblings"}, kind);
+      add({.variant = "lww",
+           .is_last_write_wins = true,
+           .clock_error = settings.local ? local_clock_error : cluster_clock_error},
+          BucketKind::lww);
+      add({.variant = "merge"}, BucketKind::merge);
     } else if (workload == Workload::staleness) {
       for (const QuorumPair& pair : settings.quorums) {
         if (std::max(owners_in(pair.r, copies), owners_in(pair.w, copies)) > copies) {
@@ -120,17 +132,48 @@ Result<void> Clients::connect() {
                           .tls = access.tls,
                           .account = access.account,
                           .keeps_password_local = access.lacks_client_tls()};
+  if (auto connected = connect_http(options); !connected) return connected;
   Random random(~settings_.seed);
   for (Team& team : teams_) {
     for (std::uint32_t i = 0; i < settings_.clients; ++i) {
-      if (!settings_.sites.empty()) options.site = settings_.sites[i % settings_.sites.size()];
+      if (http_ports_ && i % 2 == 1) {
+        team.callers.push_back(
+            {HttpClient(*http_ports_, random.fork()), recorder_, shelf_, random.fork(), i + 1});
+        continue;
+      }
+      const std::uint32_t turn = http_ports_ ? i / 2 : i;
+      if (!settings_.sites.empty()) options.site = settings_.sites[turn % settings_.sites.size()];
       auto sdk = client::Client::connect(options);
       if (!sdk) return std::unexpected(sdk.error());
       team.callers.push_back({*std::move(sdk), recorder_, shelf_, random.fork(), i + 1});
     }
   }
+  return wait_for_buckets();
+}
+
+Result<void> Clients::connect_http(client::Options options) {
+  if (settings_.http.addresses.empty()) return {};
+  options.background_thread = true;
+  auto ring_reader = client::Client::connect(options);
+  if (!ring_reader) return std::unexpected(ring_reader.error());
+  HttpPorts& ports =
+      http_ports_.emplace(*std::move(ring_reader), settings_.http.access, settings_.deadline);
+  ports.set(settings_.http.addresses);
+  return ports.identify_all();
+}
+
+std::vector<Area*> Clients::areas_of(Workload workload) const {
+  const auto team = std::ranges::find(teams_, workload, &Team::workload);
+  return team == teams_.end() ? std::vector<Area*>() : team->areas;
+}
+
+Caller Clients::caller_at(const std::string& address) {
+  return {HttpClient(*http_ports_, address), recorder_, shelf_, Random(settings_.seed)};
+}
+
+Result<void> Clients::wait_for_buckets() {
   const Micros until = recorder_.now() + new_bucket_timeout;
-  client::Client& first = teams_.front().callers.front().sdk;
+  auto& first = std::get<client::Client>(teams_.front().callers.front().port);
   for (const Area& area : areas_) {
     while (std::ranges::count(first.buckets(), area.bucket) == 0) {
       first.poll(std::chrono::microseconds(stop_poll_period));
@@ -151,12 +194,11 @@ Micros Clients::next_turn(const Team& team, Micros turn, std::uint64_t requests)
 }
 
 void Clients::wait_for_turn(Caller& caller, Micros turn, const std::stop_token& stop) const {
-  // The client has no thread of its own, so it follows the ring only while it is polled.
-  caller.sdk.poll({});
+  caller.poll();
   for (Micros left = turn - recorder_.now(); left > 0 && !stop.stop_requested();
        left = turn - recorder_.now()) {
     std::this_thread::sleep_for(std::chrono::microseconds(std::min(left, stop_poll_period)));
-    if (left > stop_poll_period) caller.sdk.poll({});
+    if (left > stop_poll_period) caller.poll();
   }
 }
 
@@ -189,12 +231,13 @@ void Clients::read_written_keys(Team& team, Caller& caller,
   Micros turn = 0;
   for (auto i = team.next_written_key++; i < team.written_keys.size();
        i = team.next_written_key++) {
+    const auto [area, key] = team.written_keys[i];
     const Micros until = recorder_.now() + final_read_timeout;
     do {
       if (interrupted || recorder_.now() > until) return;
       turn = next_turn(team, turn, 1);
       wait_for_turn(caller, turn, {});
-    } while (!row_of(team.workload).read_finally(caller, *team.areas[0], team.written_keys[i]));
+    } while (!row_of(team.workload).read_finally(caller, *area, key));
   }
 }
 
@@ -206,9 +249,13 @@ void Clients::read_finally(const History& history, const std::atomic<bool>& inte
   std::vector<std::jthread> readers;
   for (Team& team : teams_) {
     if (row_of(team.workload).read_finally == nullptr) continue;
-    const auto& keys = written[team.areas[0]->index];
-    team.written_keys.assign(keys.begin(), keys.end());
+    for (Area* area : team.areas) {
+      for (const std::uint32_t key : written[area->index])
+        team.written_keys.emplace_back(area, key);
+    }
     for (Caller& caller : team.callers) {
+      // The SDK finds a node that runs. All HTTP ports that the user has named may be away.
+      if (std::holds_alternative<HttpClient>(caller.port)) continue;
       readers.emplace_back(
           [this, &team, &caller, &interrupted] { read_written_keys(team, caller, interrupted); });
     }

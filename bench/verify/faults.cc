@@ -17,6 +17,8 @@
 #include <thread>
 #include <utility>
 
+#include "bench/verify/aimed_faults.h"
+#include "bench/verify/http_ports.h"
 #include "ring/shuffle.h"
 #include "tools/cluster_admin/local/local_cut.h"
 #include "tools/cluster_admin/local/local_readiness.h"
@@ -63,6 +65,8 @@ using Node = LocalNodes::Node;
 constexpr Micros exit_poll_period = 50'000;
 constexpr Micros change_poll_period = 300'000;
 constexpr Micros change_timeout = 120'000'000;
+/// Aimed faults come at the start, and again after this many other faults.
+constexpr std::size_t aimed_faults_period = 10;
 /// A site keeps at least as many nodes as a record has copies there.
 constexpr std::ptrdiff_t site_nodes_least = 3;
 /// The cluster grows by at most this many nodes.
@@ -129,6 +133,14 @@ Ports LocalNodes::ports(Address admin_tool::LocalConfig::*port) const {
   return out;
 }
 
+std::vector<std::string> LocalNodes::http_addresses() const {
+  std::vector<std::string> out;
+  for (const Node& node : nodes_) {
+    if (node.config->http) out.push_back(node.config->http->text());
+  }
+  return out;
+}
+
 Result<void> LocalNodes::add(const std::vector<std::string>& sites) {
   std::vector<admin_tool::LocalConfig> configs;
   for (const Node& node : nodes_) configs.push_back(*node.config);
@@ -137,7 +149,8 @@ Result<void> LocalNodes::add(const std::vector<std::string>& sites) {
   for (const std::string& site : sites) {
     admin_tool::LocalConfig& config = configs[nodes_.size()];
     config.site = site;
-    config.redis = config.s3 = config.http = std::nullopt;
+    config.redis = config.s3 = std::nullopt;
+    if (!settings_.has_http) config.http.reset();
     const fs::path directory = folder_ / ("node" + std::to_string(++nodes_made_));
     std::error_code error;
     fs::create_directory(directory, error);
@@ -206,6 +219,8 @@ Result<void> Faults::run() {
   Micros calm = draw_time(1, 2.5);
   for (std::size_t count = 0; done && !kinds.empty() && wait(calm); ++count) {
     if (count >= kinds.size() && parts_.recorder.now() >= until) break;
+    if (count % aimed_faults_period == 0) done = strike_aimed_faults();
+    if (!done || !wait(0)) break;
     if (count % kinds.size() == 0) shuffle(kinds, random_);
     poll_change();
     const FaultKind kind = kinds[count % kinds.size()];
@@ -262,12 +277,12 @@ std::vector<Node*> Faults::draw_nodes(FaultKind kind) {
   return nodes;
 }
 
-void Faults::note(FaultKind kind, const std::vector<Node*>& nodes) {
+void Faults::note(FaultKind kind, const std::vector<Node*>& nodes, bool is_aimed) {
   const Micros now = parts_.recorder.now();
-  Fault fault{.kind = kind, .start = now, .end = now};
+  Fault fault{.kind = kind, .start = now, .end = now, .is_aimed = is_aimed};
   for (const Node* node : nodes) fault.nodes += (fault.nodes.empty() ? "" : ", ") + node->name();
-  parts_.say(fmt::format("{:7.1f} s  {} {}", static_cast<double>(now) / 1e6,
-                         name_in(fault_names, kind), fault.nodes));
+  parts_.say(fmt::format("{:7.1f} s  {} {}{}", static_cast<double>(now) / 1e6,
+                         name_in(fault_names, kind), fault.nodes, is_aimed ? ", aimed" : ""));
   parts_.history.faults.push_back(std::move(fault));
 }
 
@@ -291,6 +306,37 @@ Result<void> Faults::disturb(FaultKind kind) {
   wait(length);
   parts_.history.faults.back().end = parts_.recorder.now();
   return parts_.cluster.restore();
+}
+
+/// A stalled coordinator needs short freezes of other nodes, whichever fault then strikes it.
+Result<void> Faults::strike_aimed_faults() {
+  if (parts_.aimed == nullptr) return {};
+  const auto is_chosen = [this](FaultKind kind) {
+    return std::ranges::count(parts_.settings.local->faults, kind) > 0;
+  };
+  Result<void> done;
+  for (const FaultKind kind : {FaultKind::cut, FaultKind::freeze, FaultKind::kill}) {
+    if (done && is_chosen(FaultKind::freeze) && is_chosen(kind)) done = strike_aimed(kind, false);
+  }
+  if (done && is_chosen(FaultKind::cut)) done = strike_aimed(FaultKind::cut, true);
+  return done;
+}
+
+Result<void> Faults::strike_aimed(FaultKind kind, bool splits_owners) {
+  if (auto settled = settle(); !settled || !wait(0)) return settled;
+  const std::vector<Node>& nodes = parts_.cluster.nodes();
+  std::vector<Node*> struck;
+  // With several sites, some nodes are the first owner of no key.
+  for (const auto i : shuffled(static_cast<std::uint32_t>(nodes.size()), aim_random_)) {
+    if (struck.empty()) struck = parts_.aimed->aim_at(nodes[i]);
+  }
+  if (struck.empty()) return {};
+  struck.resize(splits_owners ? 2 : 1);
+  note(kind, struck, true);
+  auto done = splits_owners ? parts_.aimed->split_owners() : parts_.aimed->stall_coordinator(kind);
+  parts_.history.faults.back().end = parts_.recorder.now();
+  auto restored = parts_.cluster.restore();
+  return done ? restored : done;
 }
 
 /// If the cluster is too small for a removal, or too large for a join, the other change comes
@@ -327,6 +373,7 @@ Result<void> Faults::remove(std::size_t index) {
 
 /// The cluster refuses the change until the new node runs, or the killed one counts as dead.
 Result<void> Faults::begin(const MemberChange& change) {
+  if (parts_.http_ports != nullptr) parts_.http_ports->set(parts_.cluster.http_addresses());
   change_ = change;
   fault_of_change_ = parts_.history.faults.size() - 1;
   const Micros until = parts_.recorder.now() + change_timeout;

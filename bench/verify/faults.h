@@ -16,6 +16,9 @@
 
 namespace coterie::bench::verify {
 
+class AimedFaults;
+class HttpPorts;
+
 /// A cluster in a temporary folder. A child process guards it: when this object is destroyed, or
 /// this program is killed, the guard kills the nodes and removes the folder.
 class LocalNodes {
@@ -33,6 +36,8 @@ class LocalNodes {
   [[nodiscard]] std::vector<Node>& nodes() { return nodes_; }
   /// Returns one kind of address of all running nodes.
   [[nodiscard]] Ports ports(Address admin_tool::LocalConfig::*port) const;
+  /// Returns the HTTP ports of all nodes, also of those that do not run.
+  [[nodiscard]] std::vector<std::string> http_addresses() const;
 
   /// Starts further nodes in these sites. They are the last of nodes(), and wait to be joined.
   [[nodiscard]] Result<void> add(const std::vector<std::string>& sites);
@@ -71,8 +76,13 @@ class Faults {
     History& history;  ///< Its operations are left to the recorder.
     Say say;
     std::function<bool()> must_end;
+    HttpPorts* http_ports = nullptr;  ///< learns of the nodes that come and go; may be null
+    AimedFaults* aimed = nullptr;     ///< null if the run has no aimed faults
   };
-  explicit Faults(Parts parts) : parts_(std::move(parts)), random_(parts_.settings.seed) {}
+  explicit Faults(Parts parts)
+      : parts_(std::move(parts)),
+        random_(parts_.settings.seed),
+        aim_random_(parts_.settings.seed + 1) {}
 
   /// Returns after the duration, but not before each kind of fault has struck once. Ends early if a
   /// node exits by itself, or if `must_end` returns true. All nodes run afterwards.
@@ -87,10 +97,12 @@ class Faults {
   bool wait(Micros time);
   [[nodiscard]] Micros draw_time(double least_s, double most_s);
   [[nodiscard]] std::vector<LocalNodes::Node*> draw_nodes(FaultKind kind);
-  void note(FaultKind kind, const std::vector<LocalNodes::Node*>& nodes);
+  void note(FaultKind kind, const std::vector<LocalNodes::Node*>& nodes, bool is_aimed = false);
   [[nodiscard]] Admin admin() const;
 
   [[nodiscard]] Result<void> disturb(FaultKind kind);
+  [[nodiscard]] Result<void> strike_aimed_faults();
+  [[nodiscard]] Result<void> strike_aimed(FaultKind kind, bool splits_owners);
   [[nodiscard]] Result<void> change_ring(FaultKind kind);
   [[nodiscard]] Result<void> join();
   [[nodiscard]] Result<void> remove(std::size_t index);
@@ -100,6 +112,7 @@ class Faults {
 
   Parts parts_;
   Random random_;
+  Random aim_random_;  ///< The other faults of a seed do not depend on the workloads.
   std::optional<MemberChange> change_;  ///< the change of the ring that is in progress
   std::size_t fault_of_change_ = 0;     ///< its index in History::faults
 };

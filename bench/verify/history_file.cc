@@ -34,31 +34,26 @@ Enum named(const std::array<std::string_view, count>& names, const Line& value) 
   return static_cast<Enum>(found - names.begin());
 }
 
-/// The checks do not depend on the code, so one of a later release does no harm.
-ErrorCode error_named(const std::string& text) {
-  for (int code = 1; code <= static_cast<int>(last_error_code); ++code) {
-    if (name(static_cast<ErrorCode>(code)) == text) return static_cast<ErrorCode>(code);
-  }
-  return ErrorCode::internal;
-}
-
 History history_in(const Line& head) {
   if (head.at("format") != history_format) throw std::invalid_argument("its format is unknown");
   History history{.seed = number_of<std::uint64_t>(head.at("seed")),
                   .duration = number_of<Micros>(head.at("duration_us")),
                   .troubles = head.at("troubles").get<std::vector<std::string>>()};
   for (const Line& part : head.at("parts")) {
-    history.parts.push_back({.workload = named<Workload>(workload_names, part.at("workload")),
-                             .variant = part.at("variant").get<std::string>(),
-                             .is_last_write_wins = part.at("last_write_wins").get<bool>(),
-                             .may_be_stale = part.at("may_be_stale").get<bool>(),
-                             .first_error = part.at("first_error").get<std::string>()});
+    history.parts.push_back(
+        {.workload = named<Workload>(workload_names, part.at("workload")),
+         .variant = part.at("variant").get<std::string>(),
+         .is_last_write_wins = part.at("last_write_wins").get<bool>(),
+         .may_be_stale = part.at("may_be_stale").get<bool>(),
+         .first_error = part.at("first_error").get<std::string>(),
+         .clock_error = number_of<Micros>(part.value("clock_error_us", Line(0)))});
   }
   for (const Line& fault : head.at("faults")) {
     history.faults.push_back({.kind = named<FaultKind>(fault_names, fault.at("kind")),
                               .nodes = fault.at("nodes").get<std::string>(),
                               .start = number_of<Micros>(fault.at("start_us")),
-                              .end = number_of<Micros>(fault.at("end_us"))});
+                              .end = number_of<Micros>(fault.at("end_us")),
+                              .is_aimed = fault.value("aimed", false)});
   }
   for (const Line& ended : head.at("exits")) {
     history.exits.push_back(
@@ -72,6 +67,9 @@ Operation operation_in(const Line& line) {
                 .outcome = named<Outcome>(outcome_names, line.at("outcome")),
                 .is_weak = line.value("weak", false),
                 .is_final = line.value("final", false),
+                .lacks_context = line.value("no_context", false),
+                .route = named<Route>(route_names, line.value("route", Line("native"))),
+                .reach = named<Reach>(reach_names, line.value("quorum", Line("usual"))),
                 .part = number_of<std::uint16_t>(line.at("part")),
                 .client = number_of<std::uint32_t>(line.at("client")),
                 .key = number_of<std::uint32_t>(line.at("key")),
@@ -86,15 +84,30 @@ Operation operation_in(const Line& line) {
 
 }  // namespace
 
+ErrorCode error_named(std::string_view text) {
+  for (int code = 1; code <= static_cast<int>(last_error_code); ++code) {
+    if (name(static_cast<ErrorCode>(code)) == text) return static_cast<ErrorCode>(code);
+  }
+  return ErrorCode::internal;
+}
+
 std::string json_of(const Operation& operation) {
+  std::string manner = operation.lacks_context ? R"(,"no_context":true)" : "";
+  if (operation.route != Route::native) {
+    manner += fmt::format(R"(,"route":"{}")", name_in(route_names, operation.route));
+  }
+  if (operation.reach != Reach::usual) {
+    manner += fmt::format(R"(,"quorum":"{}")", name_in(reach_names, operation.reach));
+  }
   return fmt::format(
       R"({{"part":{},"client":{},"key":{},"action":"{}","start_us":{},"end_us":{},"value":{},)"
-      R"("argument":{},"values":[{}],"outcome":"{}"{}{}{}}})",
+      R"("argument":{},"values":[{}],"outcome":"{}"{}{}{}{}}})",
       operation.part, operation.client, operation.key, name_in(action_names, operation.action),
       operation.start, operation.end, operation.value, operation.argument,
       fmt::join(operation.values, ","), name_in(outcome_names, operation.outcome),
       operation.has_error() ? fmt::format(R"(,"error":"{}")", name(operation.error)) : "",
-      operation.is_weak ? R"(,"weak":true)" : "", operation.is_final ? R"(,"final":true)" : "");
+      operation.is_weak ? R"(,"weak":true)" : "", operation.is_final ? R"(,"final":true)" : "",
+      manner);
 }
 
 void write_history(std::ostream& out, const History& history) {
@@ -109,13 +122,15 @@ void write_history(std::ostream& out, const History& history) {
                              {"variant", part.variant},
                              {"last_write_wins", part.is_last_write_wins},
                              {"may_be_stale", part.may_be_stale},
-                             {"first_error", part.first_error}});
+                             {"first_error", part.first_error},
+                             {"clock_error_us", part.clock_error}});
   }
   for (const Fault& fault : history.faults) {
     head["faults"].push_back({{"kind", name_in(fault_names, fault.kind)},
                               {"nodes", fault.nodes},
                               {"start_us", fault.start},
-                              {"end_us", fault.end}});
+                              {"end_us", fault.end},
+                              {"aimed", fault.is_aimed}});
   }
   for (const NodeExit& ended : history.exits) {
     head["exits"].push_back({{"at_us", ended.at}, {"text", ended.text}});

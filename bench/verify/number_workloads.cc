@@ -47,8 +47,8 @@ std::uint32_t draw_summed_key(Caller& caller, const Area& area, std::uint32_t wi
 Operation get_register(Caller& caller, Area& area, std::uint32_t key) {
   return caller.record(
       area, {.action = Action::read, .key = key},
-      [&] {
-        return caller.sdk.get({area.bucket, name_of(area, key)});
+      [&](auto& port) {
+        return port.get({area.bucket, name_of(area, key)});
       },
       [](Operation& read, const client::GetResult& result) {
         for (const client::Sibling& sibling : result.siblings) {
@@ -60,7 +60,7 @@ Operation get_register(Caller& caller, Area& area, std::uint32_t key) {
 }  // namespace
 
 bool read_counter(Caller& caller, Area& area, std::uint32_t key) {
-  const auto get = [&] { return caller.sdk.get({area.bucket, name_of(area, key)}); };
+  const auto get = [&](auto& port) { return port.get({area.bucket, name_of(area, key)}); };
   const auto note = [](Operation& read, const client::GetResult& result) {
     read.values = {client::count_of(result.siblings).value_or(foreign_value)};
   };
@@ -75,8 +75,11 @@ void counters_step(Caller& caller, Area& area) {
   const Operation addition = next_amount(area, Action::add, counters_at_once);
   const client::Key key{area.bucket, name_of(area, addition.key)};
   caller.record(
-      area, addition, [&] { return caller.sdk.add(key, addition.value); },
-      [](Operation& write, Value count) { write.values = {count}; });
+      area, addition,
+      [&](auto& port) { return port.change(key, client::ValueChange().add(addition.value)); },
+      [](Operation& write, const client::PutResult& result) {
+        write.values = {result.outcomes.empty() ? foreign_value : result.outcomes[0].number};
+      });
 }
 
 bool read_register(Caller& caller, Area& area, std::uint32_t key) {
@@ -100,7 +103,7 @@ void linearizable_step(Caller& caller, Area& area) {
       .partition_key = name_of(area, operation.key),
       .steps = {client::Change::put("", std::to_string(operation.value)).when(condition)}};
   caller.record(
-      area, operation, [&] { return caller.sdk.apply(batch); },
+      area, operation, [&](auto& port) { return port.apply(batch); },
       [](Operation& write, const client::Applied& result) {
         if (result.is_applied) return;
         write.outcome = Outcome::declined;
@@ -113,7 +116,7 @@ bool read_bank(Caller& caller, Area& area, std::uint32_t key) {
   for (Value account = 0; account < Value{accounts_per_bank}; ++account) {
     snapshot.steps.push_back({account_of(area, key, account), client::Change::read("")});
   }
-  const auto transact = [&] { return caller.sdk.transact(snapshot); };
+  const auto transact = [&](auto& port) { return port.transact(snapshot); };
   const auto note = [](Operation& read, const client::Applied& result) {
     for (const client::Found& found : result.records) read.values.push_back(number_in(found));
   };
@@ -137,7 +140,7 @@ void bank_step(Caller& caller, Area& area) {
                 {account_of(area, transfer.key, transfer.values[1]),
                  client::Change::add("", transfer.value)}}};
   caller.record(
-      area, transfer, [&] { return caller.sdk.transact(transaction); },
+      area, transfer, [&](auto& port) { return port.transact(transaction); },
       [](Operation& write, const client::Applied& result) {
         if (!result.is_applied) write.outcome = Outcome::declined;
       });

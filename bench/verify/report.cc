@@ -1,7 +1,11 @@
 #include "bench/verify/report.h"
 
 #include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
 #include <utility>
+#include <vector>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -49,9 +53,12 @@ std::string request_text(const Operation& each) {
   const std::string values = values_text(each.values);
   switch (each.action) {
     case Action::write:
+      if (each.lacks_context) return fmt::format("write {} without a context", each.value);
       return fmt::format("write {}{}", each.value, each.values.empty() ? "" : " over " + values);
     case Action::remove:
-      return "delete " + values;
+      return each.lacks_context ? "delete without a context" : "delete " + values;
+    case Action::remove_range:
+      return fmt::format("delete the range of {} keys", keys_per_group);
     case Action::swap:
       return fmt::format("write {} if the key has {}", each.value, each.argument);
     case Action::add:
@@ -65,6 +72,17 @@ std::string request_text(const Operation& each) {
     default:
       return each.is_final ? "read at the end" : "read";
   }
+}
+
+/// Returns the quorum and the port of a request, unless they are the usual ones.
+std::string manner_text(const Operation& each) {
+  std::string out;
+  if (each.reach != Reach::usual) {
+    out = fmt::format(", {} = {}", each.is_write() ? 'W' : 'R',
+                      each.reach == Reach::one ? "1" : "all");
+  }
+  if (each.route != Route::native) out += ", by HTTP";
+  return out + (each.route == Route::http_other ? " at a node that is no owner" : "");
 }
 
 std::string answer_text(const Operation& each) {
@@ -85,12 +103,107 @@ Section violation_section(const History& history, const Violation& violation) {
                           {"request"},
                           {"answer"}}};
   for (const Operation* each : violation.operations) {
-    out.rows.push_back(
-        {history.parts[each->part].name(), std::to_string(each->key), std::to_string(each->client),
-         fmt::format("{:.6f}", in_ms(each->start) / 1e3),
-         fmt::format("{:.6f}", in_ms(each->end) / 1e3), request_text(*each), answer_text(*each)});
+    out.rows.push_back({history.parts[each->part].name(), std::to_string(each->key),
+                        std::to_string(each->client),
+                        fmt::format("{:.6f}", in_ms(each->start) / 1e3),
+                        fmt::format("{:.6f}", in_ms(each->end) / 1e3),
+                        request_text(*each) + manner_text(*each), answer_text(*each)});
   }
   return out;
+}
+
+Section requests_section(const History& history, const Verdict& verdict) {
+  Section out{"Answered requests",
+              {{"workload"},
+               {"native", true},
+               {"HTTP", true},
+               {"at owners", true},
+               {"at others", true},
+               {"ranges", true},
+               {"range deletes", true},
+               {"deletes without context", true}}};
+  for (std::size_t i = 0; i < history.parts.size(); ++i) {
+    const RequestCounts& its = verdict.parts[i].requests;
+    std::vector<std::string>& row = out.rows.emplace_back(1, history.parts[i].name());
+    for (const std::uint64_t count :
+         {its.of(Route::native), its.over_http(), its.of(Route::http_owner),
+          its.of(Route::http_other), its.of(Action::range), its.of(Action::remove_range),
+          its.deletes_without_context}) {
+      row.push_back(with_commas(count));
+    }
+  }
+  return out;
+}
+
+Section properties_section(const Verdict& verdict) {
+  Section out{"Checked properties", {{"property"}, {"reads", true}, {"promise"}}};
+  for (std::size_t i = 0; i < property_texts.size(); ++i) {
+    if (verdict.properties[i] == 0) continue;
+    out.rows.push_back({std::string(property_texts[i].name), with_commas(verdict.properties[i]),
+                        std::string(property_texts[i].promise)});
+  }
+  return out;
+}
+
+using NamedCounts = std::vector<std::pair<std::string_view, std::uint64_t>>;
+
+NamedCounts port_counts(const RequestCounts& requests) {
+  return {{"native", requests.of(Route::native)},
+          {"http", requests.over_http()},
+          {"http_at_owners", requests.of(Route::http_owner)},
+          {"http_at_others", requests.of(Route::http_other)}};
+}
+
+NamedCounts request_counts(const RequestCounts& requests) {
+  NamedCounts out;
+  for (std::size_t i = 0; i < action_names.size(); ++i)
+    out.emplace_back(action_names[i], requests.by_action[i]);
+  out.emplace_back("remove_without_context", requests.deletes_without_context);
+  return out;
+}
+
+NamedCounts property_counts(const PropertyCounts& counts) {
+  NamedCounts out;
+  for (std::size_t i = 0; i < counts.size(); ++i)
+    out.emplace_back(property_texts[i].name, counts[i]);
+  return out;
+}
+
+/// Counts the answered requests of each workload, with all its variants.
+NamedCounts workload_counts(const History& history, const Verdict& verdict) {
+  NamedCounts out;
+  for (const std::string_view workload : workload_names) out.emplace_back(workload, 0);
+  for (std::size_t i = 0; i < history.parts.size(); ++i) {
+    const RequestCounts& its = verdict.parts[i].requests;
+    out[static_cast<std::size_t>(history.parts[i].workload)].second +=
+        its.of(Route::native) + its.over_http();
+  }
+  return out;
+}
+
+/// Returns the counts of all ports, workloads and properties. What has a count of 0 was not
+/// checked.
+std::vector<std::pair<std::string, NamedCounts>> coverage_of(const History& history,
+                                                             const Verdict& verdict) {
+  return {{"ports", port_counts(verdict.requests)},
+          {"workloads", workload_counts(history, verdict)},
+          {"properties", property_counts(verdict.properties)}};
+}
+
+std::vector<std::string> coverage_lines(const History& history, const Verdict& verdict) {
+  std::vector<std::string> lines;
+  for (const auto& [subject, counts] : coverage_of(history, verdict)) {
+    std::string checked;
+    std::string missing;
+    for (const auto& [its_name, count] : counts) {
+      std::string& list = count > 0 ? checked : missing;
+      list.append(list.empty() ? "" : ", ").append(its_name);
+      if (count > 0) list += " (" + with_commas(count) + ")";
+    }
+    lines.push_back(fmt::format("Checked {}: {}.{}", subject, checked.empty() ? "none" : checked,
+                                missing.empty() ? "" : " Not checked: " + missing + "."));
+  }
+  return lines;
 }
 
 /// The most important section comes last, because a terminal shows the end.
@@ -105,8 +218,8 @@ std::vector<Section> sections_of(const History& history, const Verdict& verdict)
   for (std::size_t i = 0; i < history.faults.size(); ++i) {
     const Fault& fault = history.faults[i];
     const Pause& pause = verdict.pauses.of_faults[i];
-    faults.rows.push_back({name_in(fault_names, fault.kind), fault.nodes,
-                           fmt::format("{:.1f}", in_ms(fault.start) / 1e3),
+    faults.rows.push_back({name_in(fault_names, fault.kind) + (fault.is_aimed ? ", aimed" : ""),
+                           fault.nodes, fmt::format("{:.1f}", in_ms(fault.start) / 1e3),
                            span_text(fault.end - fault.start), span_text(pause.length),
                            name_in(workload_names, pause.workload)});
   }
@@ -140,7 +253,8 @@ std::vector<Section> sections_of(const History& history, const Verdict& verdict)
          with_commas(its.stale_reads), fmt::format("{:.2f} %", 100 * stale_share(its)),
          age(its.stale_age.median), age(its.stale_age.p99), age(its.stale_age.most)});
   }
-  std::vector<Section> out{std::move(faults), std::move(stale), std::move(parts)};
+  std::vector<Section> out{std::move(faults), std::move(stale), requests_section(history, verdict),
+                           properties_section(verdict), std::move(parts)};
   std::erase_if(out, [](const Section& section) { return section.rows.empty(); });
   for (const Violation& each : verdict.examples) out.push_back(violation_section(history, each));
   return out;
@@ -152,6 +266,7 @@ std::vector<std::string> summary_of(const History& history, const Verdict& verdi
       counted(history.operations.size(), "operation"), in_ms(history.duration) / 1e3, history.seed,
       span_text(verdict.pauses.longest.length),
       name_in(workload_names, verdict.pauses.longest.workload))};
+  for (std::string& line : coverage_lines(history, verdict)) lines.push_back(std::move(line));
   for (const std::string& doubt : verdict.doubts) lines.push_back("Not judged in full: " + doubt);
   lines.push_back(verdict.conclusion == Conclusion::passed ? "PASSED: no promise was broken."
                   : verdict.conclusion == Conclusion::inconclusive
@@ -191,6 +306,25 @@ Document pause_json(const Pause& pause) {
   return {{"ms", in_ms(pause.length)}, {"workload", name_in(workload_names, pause.workload)}};
 }
 
+/// Leaves out the names whose count is 0.
+Document counts_json(const NamedCounts& counts) {
+  Document out = Document::object();
+  for (const auto& [its_name, count] : counts) {
+    if (count > 0) out[std::string(its_name)] = count;
+  }
+  return out;
+}
+
+void add_coverage(Document& out, const History& history, const Verdict& verdict) {
+  for (const auto& [subject, counts] : coverage_of(history, verdict)) {
+    out["checked"][subject] = counts_json(counts);
+    Document& missing = out["not_checked"][subject] = Document::array();
+    for (const auto& [its_name, count] : counts) {
+      if (count == 0) missing.push_back(std::string(its_name));
+    }
+  }
+}
+
 Document part_json(const Part& part, const PartVerdict& its) {
   Document out = {{"workload", name_in(workload_names, part.workload)},
                   {"variant", part.variant},
@@ -200,7 +334,10 @@ Document part_json(const Part& part, const PartVerdict& its) {
                   {"failed", its.failed},
                   {"unknown", its.unknown},
                   {"violations", its.violations},
-                  {"first_error", part.first_error}};
+                  {"first_error", part.first_error},
+                  {"ports", counts_json(port_counts(its.requests))},
+                  {"requests", counts_json(request_counts(its.requests))},
+                  {"properties", counts_json(property_counts(its.properties))}};
   if (part.workload != Workload::staleness) return out;
   out["stale"] = {{"is_allowed", part.may_be_stale},
                   {"reads", its.stale_reads},
@@ -257,16 +394,20 @@ std::string json_of(const History& history, const Verdict& verdict) {
                   {"doubts", verdict.doubts},
                   {"longest_pause", pause_json(verdict.pauses.longest)},
                   {"interval_ms", in_ms(verdict.timeline.step)}};
-  for (const char* list : {"workloads", "faults", "examples", "intervals"}) {
+  add_coverage(out, history, verdict);
+  for (const char* list : {"workloads", "deletes", "faults", "examples", "intervals"}) {
     out[list] = Document::array();
   }
   for (std::size_t i = 0; i < history.parts.size(); ++i) {
-    out["workloads"].push_back(part_json(history.parts[i], verdict.parts[i]));
+    // Programs rely on the rows that the list `workloads` has by default.
+    const char* list = history.parts[i].workload == Workload::deletes ? "deletes" : "workloads";
+    out[list].push_back(part_json(history.parts[i], verdict.parts[i]));
   }
   for (std::size_t i = 0; i < history.faults.size(); ++i) {
     const Fault& fault = history.faults[i];
     out["faults"].push_back({{"kind", name_in(fault_names, fault.kind)},
                              {"nodes", fault.nodes},
+                             {"aimed", fault.is_aimed},
                              {"start_ms", in_ms(fault.start)},
                              {"end_ms", in_ms(fault.end)},
                              {"longest_pause", pause_json(verdict.pauses.of_faults[i])}});

@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include "base/env/posix/system.h"
+#include "bench/verify/aimed_faults.h"
 #include "bench/verify/clients.h"
 #include "bench/verify/faults.h"
 #include "bench/verify/history_file.h"
@@ -93,9 +94,12 @@ class Run {
     Clients clients(settings_, parts, recorder);
     if (auto connected = clients.connect(); !connected) return connected;
     const auto must_end = [&] { return interrupted_ || recorder.is_full(); };
+    std::optional<AimedFaults> aimed;
     std::optional<Faults> faults;
     if (local_ != nullptr) {
-      faults.emplace(Faults::Parts{settings_, *local_, recorder, history_, say_, must_end});
+      if (!clients.areas_of(Workload::deletes).empty()) aimed.emplace(*local_, clients);
+      faults.emplace(Faults::Parts{settings_, *local_, recorder, history_, say_, must_end,
+                                   clients.http_ports(), aimed ? &*aimed : nullptr});
     }
     say_("the clients are running; Ctrl-C ends the run early");
     recorder.restart_clock();
@@ -144,6 +148,7 @@ Result<History> record(Settings settings, const Say& say, std::atomic<bool>& int
   if (!created) return fail(ErrorCode::refused, created.error().message);
   settings.client = local.ports(&admin_tool::LocalConfig::client);
   settings.admin = local.ports(&admin_tool::LocalConfig::admin);
+  settings.http.addresses = local.http_addresses();
   return Run(settings, &local, say, interrupted).record();
 }
 

@@ -14,7 +14,7 @@
 
 namespace coterie::bench::verify {
 
-/// The client ports or the admin ports of some nodes, and how to log in there.
+/// The client ports, the admin ports or the HTTP ports of some nodes, and how to log in there.
 struct Ports {
   std::vector<std::string> addresses{};
   tool::Access access{};
@@ -33,11 +33,13 @@ struct LocalSettings {
   std::vector<std::string> sites{};
   std::vector<FaultKind> faults{};
   bool keeps_folder = false;
+  bool has_http = true;
 };
 
 struct Settings {
   Ports client{};
   Ports admin{};
+  Ports http{};                      ///< without addresses, all clients use the SDK
   std::vector<std::string> sites{};  ///< the clients take turns at these sites
   std::optional<LocalSettings> local{};
   std::vector<Workload> workloads{};

@@ -46,7 +46,7 @@ class TimelinePlot {
     // Pale bands carry the faults through all panels.
     std::string bands;
     for (const Fault& fault : history_.faults) {
-      if (fault.kind == FaultKind::join || fault.kind == FaultKind::remove) continue;
+      if (fault.changes_ring()) continue;
       bands += bar(fault.start, fault.end, {0, top_}, color_of(fault.kind), "");
     }
     return fmt::format(

@@ -10,6 +10,7 @@ import unittest
 
 import side_by_side
 from cluster import BUILD, PATIENCE, SLOWNESS, Cluster, run, wait_until
+from ports import free_ports
 from safe_cluster import SafeCluster
 
 VERIFY = [os.path.join(BUILD, "coterie-bench"), "verify"]
@@ -74,6 +75,14 @@ class SoundNodes(Verifying):
         self.assertEqual({fault["kind"] for fault in report["faults"]},
                          {"kill", "freeze", "cut", "join", "remove"})
         self.assertEqual([part["verdict"] for part in report["workloads"]], ["passed"] * 12)
+        self.assertEqual([part["verdict"] for part in report["deletes"]], ["passed"] * 3)
+        self.assertEqual(sum(fault["aimed"] for fault in report["faults"][:4]), 4)
+        self.assertEqual(report["not_checked"]["ports"] + report["not_checked"]["workloads"], [])
+        # These two need a request at the right moment, which a busy machine can miss.
+        self.assertLessEqual(set(report["not_checked"]["properties"]),
+                             {"unanswered_put", "delete_quorum"})
+        for part in report["workloads"] + report["deletes"]:
+            self.assertLessEqual({"native", "http"}, part["ports"].keys())
         self.assertIn("<svg", pathlib.Path(page).read_text())
         self.assertEqual(self.verify("--judge", history, code=0), report)
 
@@ -153,6 +162,34 @@ class SoundNodes(Verifying):
                              "--workloads=bank,staleness", "--rate=10", "--duration=1s", code=3)
         self.assertEqual([doubt.partition(":")[0] for doubt in report["doubts"]],
                          ["bank", "staleness 1/1"])
+        self.assertEqual(report["checked"]["ports"].keys(), {"native"})
+        self.assertIn("range_delete", report["not_checked"]["properties"])
+
+    def test_the_http_ports_of_a_safe_cluster(self):
+        cluster = self.enterContext(SafeCluster(peers=4, partitions=16))
+        password = os.urandom(16).hex()
+        for peer, port in zip(cluster.peers, free_ports(4)):
+            peer.ports["http"] = port
+            cluster.set_modes(peer, "require", "required")
+            with open(peer.config, "a", encoding="utf-8") as file:
+                file.write(f'[first_start]\nadmin_password = "{password}"\n'
+                           f'[http]\nlisten = "{peer.address("http")}"\n')
+        cluster.use_tls_in_clients()
+        cluster.environment |= {"COTERIE_USER": "root", "COTERIE_PASSWORD": password}
+        cluster.start()
+        cluster.wait_well()
+        admin = cluster.peers[0].address("admin")
+        words = [*cluster.seeds(), "--admin", admin, DEADLINE, "--workloads=deletes"]
+        for more, expected, hint in (([], 2, "needs --http"),
+                                     (["--http", admin], 5, "not the HTTP port")):
+            code, _, errors = run([*VERIFY, *words, *more], env=cluster.environment)
+            self.assertEqual(code, expected, errors)
+            self.assertIn(hint, errors)
+        http = ",".join(peer.address("http") for peer in cluster.peers)
+        report = self.verify(*words, "--http", http, f"--duration={5 * SLOWNESS}s", "--rate=100",
+                             code=0, env=cluster.environment)
+        self.assertEqual(report["not_checked"]["ports"], [])
+        self.assertEqual(report["checked"]["workloads"].keys(), {"deletes"})
 
     def test_mistakes_start_nothing(self):
         for words, hint in {
@@ -161,6 +198,7 @@ class SoundNodes(Verifying):
             "--local --seed=7": "--random-seed",
             "--local --faults=kill,flood": "freeze",
             "--local --workloads=,": "siblings",
+            "--local --http=127.0.0.1:1": "none",
             "--local --quorums=2": "R/W",
             "--local --sites=east=1,west=3": "at least 3",
             "--local --node=/nowhere": "no program",

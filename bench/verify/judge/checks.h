@@ -31,6 +31,11 @@ void check_listing(const Operation& listing, Findings& findings);
 void check_sessions(Operations operations, bool is_last_write_wins, Micros promised_until,
                     Findings& findings);
 
+/// One request has one effect, and a delete of any form is a write. A read must reflect the writes
+/// whose quorums overlap with its own.
+void check_deletes(Operations operations, const Part& part, const std::vector<Fault>& faults,
+                   Findings& findings);
+
 /// Each acknowledged addition counts once, and each addition in doubt at most once.
 void check_counter(Operations operations, Findings& findings);
 

@@ -41,6 +41,18 @@ void check_result_matches(const Versions& versions, const Operation& result, Fin
   findings.add(Rule::query, "a query returns a record that does not match", shown);
 }
 
+void count_properties(const Versions& versions, const Operation& read, Findings& findings) {
+  bool follows_put = false;
+  bool follows_replacement = false;
+  for (const Versions::Version& version : versions.all()) {
+    const Operation& write = *version.write;
+    follows_put |= write.is_ok() && write.end < read.start;
+    follows_replacement |= version.replaced_by != nullptr && version.replaced_by->end < read.start;
+  }
+  if (follows_put) findings.count(Property::kept);
+  if (follows_replacement) findings.count(Property::one_effect);
+}
+
 }  // namespace
 
 void check_siblings(Operations operations, Findings& findings) {
@@ -48,6 +60,7 @@ void check_siblings(Operations operations, Findings& findings) {
   for (const Operation* read : operations) {
     if (!read->shows_key()) continue;
     versions.check_values(*read, findings);
+    count_properties(versions, *read, findings);
     const auto miss = versions.first_miss(*read);
     if (!miss) continue;
     if (miss->replaced == nullptr) {
@@ -67,6 +80,7 @@ std::vector<Micros> check_staleness(Operations operations, Micros promised_until
   for (const Operation* read : operations) {
     if (!read->shows_key()) continue;
     versions.check_values(*read, findings);
+    if (read->end < promised_until) count_properties(versions, *read, findings);
     const auto miss = versions.first_miss(*read);
     if (!miss) continue;
     ages.push_back(read->start - miss->write->end);
@@ -100,8 +114,10 @@ void check_queries(Operations operations, const QueriesByTag& queries, Findings&
     if (asked == queries.end()) continue;
     for (const Operation* query : asked->second) {
       const auto times = std::ranges::count(query->values, Value{operations.front()->key});
-      if (times == 1 || changes_during(versions, *query)) continue;
+      if (changes_during(versions, *query)) continue;
       const Operation* match = match_of(versions, *query);
+      if (match != nullptr) findings.count(Property::queries);
+      if (times == 1) continue;
       if (times > 1) {
         findings.add(Rule::twice, "a query returns an unchanged record twice", {match, query});
       } else if (match != nullptr) {

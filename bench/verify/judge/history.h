@@ -41,25 +41,43 @@ enum class Workload : std::uint8_t {
   bank,
   sessions,
   indexes,
-  staleness
+  staleness,
+  deletes
 };
-inline constexpr std::array<std::string_view, 8> workload_names{
-    "siblings", "counters", "sets", "linearizable", "bank", "sessions", "indexes", "staleness"};
+inline constexpr std::array<std::string_view, 9> workload_names{
+    "siblings", "counters", "sets",      "linearizable", "bank",
+    "sessions", "indexes",  "staleness", "deletes"};
 
 /// Each action says what the fields of its Operation mean.
 enum class Action : std::uint8_t {
-  read,      ///< has returned `values`: siblings, members, a count, or the balances of a bank
-  write,     ///< puts `value`, which has the tag `argument`, in place of `values`
-  remove,    ///< deletes `values`; `value` only names the operation
-  swap,      ///< puts `value` if the key has `argument`; if declined, it has found `values`
-  add,       ///< adds `value`, and has returned the count in `values`
-  transfer,  ///< moves `value` from the account values[0] to the account values[1]
-  range,     ///< has found the keys in `values`, in the group that begins at `key`
-  query,     ///< like a range, but by the tag `argument`
-  result     ///< like a read: what a range, or a query for `argument`, has shown of one key
+  read,          ///< has returned `values`: siblings, members, a count, or the balances of a bank
+  write,         ///< puts `value`, which has the tag `argument`, in place of `values`
+  remove,        ///< deletes `values`; `value` only names the operation
+  swap,          ///< puts `value` if the key has `argument`; if declined, it has found `values`
+  add,           ///< adds `value`, and has returned the count in `values`
+  transfer,      ///< moves `value` from the account values[0] to the account values[1]
+  remove_range,  ///< deletes the group that begins at `key`; `value` only names the operation
+  range,         ///< has found the keys in `values`, in the group that begins at `key`
+  query,         ///< like a range, but by the tag `argument`
+  result         ///< like a read: what a range, or a query for `argument`, has shown of one key
 };
-inline constexpr std::array<std::string_view, 9> action_names{
-    "read", "write", "remove", "swap", "add", "transfer", "range", "query", "result"};
+inline constexpr std::array<std::string_view, 10> action_names{
+    "read",     "write",        "remove", "swap",  "add",
+    "transfer", "remove_range", "range",  "query", "result"};
+
+/// Where a client has sent a request.
+enum class Route : std::uint8_t {
+  native,
+  http,        ///< the request has no single partition key, so it has no owners
+  http_owner,  ///< the HTTP port of an owner of the key
+  http_other   ///< the HTTP port of a node that must pass the request on
+};
+inline constexpr std::array<std::string_view, 4> route_names{"native", "http", "http_owner",
+                                                             "http_other"};
+
+/// The R of a read or the W of a write, in the workload `deletes`.
+enum class Reach : std::uint8_t { usual, one, all };
+inline constexpr std::array<std::string_view, 3> reach_names{"usual", "one", "all"};
 
 enum class Outcome : std::uint8_t {
   ok,
@@ -85,8 +103,11 @@ struct Operation {
   ErrorCode error = ErrorCode::internal;  ///< only for `failed` and `unknown`
   bool is_weak = false;                   ///< the write had fewer owners than the bucket's W
   bool is_final = false;                  ///< the read came after all writes
-  std::uint16_t part = 0;                 ///< an index into History::parts
-  std::uint32_t client = 0;               ///< in the workload `sessions`, the session
+  bool lacks_context = false;             ///< the write or remove replaces all that the key has
+  Route route = Route::native;
+  Reach reach = Reach::usual;
+  std::uint16_t part = 0;    ///< an index into History::parts
+  std::uint32_t client = 0;  ///< in the workload `sessions`, the session
   std::uint32_t key = 0;
   Micros start = 0;
   Micros end = 0;
@@ -97,8 +118,13 @@ struct Operation {
   [[nodiscard]] bool is_write() const { return action > Action::read && action < Action::range; }
   [[nodiscard]] bool is_ok() const { return outcome == Outcome::ok; }
   [[nodiscard]] bool has_error() const { return outcome >= Outcome::failed; }
+  [[nodiscard]] bool is_delete() const {
+    return action == Action::remove || action == Action::remove_range;
+  }
   [[nodiscard]] bool may_take_effect() const {
-    return is_write() && (is_ok() || outcome == Outcome::unknown);
+    // The HTTP port may repeat a removal. The second attempt then finds no member.
+    if (outcome == Outcome::declined) return action == Action::remove && route != Route::native;
+    return is_write() && outcome != Outcome::failed;
   }
   /// Returns true if `values` is the state of the key.
   [[nodiscard]] bool shows_key() const {
@@ -118,6 +144,8 @@ struct Part {
   bool is_last_write_wins = false;
   bool may_be_stale = false;  ///< its quorums need not overlap
   std::string first_error{};
+  /// Under last write wins, two writes have a known order if they are further apart than this.
+  Micros clock_error = 0;
 
   [[nodiscard]] std::string name() const {
     return name_in(workload_names, workload) + (variant.empty() ? "" : " " + variant);
@@ -134,7 +162,11 @@ struct Fault {
   std::string nodes{};
   Micros start = 0;
   Micros end = 0;
+  bool is_aimed = false;  ///< it was timed to meet certain requests
 
+  [[nodiscard]] bool changes_ring() const {
+    return kind == FaultKind::join || kind == FaultKind::remove;
+  }
   bool operator==(const Fault&) const = default;
 };
 

@@ -24,6 +24,12 @@ bool is_well_formed(const Operation& operation, const History& history) {
     return false;
   }
   if (!operation.is_write()) return operation.outcome != Outcome::declined;
+  const bool is_range = operation.action == Action::remove_range;
+  if (is_range && operation.key % keys_per_group != 0) return false;
+  if ((is_range || operation.lacks_context) &&
+      history.parts[operation.part].workload != Workload::deletes) {
+    return false;
+  }
   if (history.parts[operation.part].workload != Workload::bank) return operation.value > 0;
   const auto is_account = [](Value account) {
     return account >= 0 && std::cmp_less(account, accounts_per_bank);
@@ -34,7 +40,9 @@ bool is_well_formed(const Operation& operation, const History& history) {
 
 Result<void> check_form(const History& history) {
   const auto has_span = [](const Fault& fault) { return is_span(fault.start, fault.end); };
+  const auto has_clock = [](const Part& part) { return is_span(0, part.clock_error); };
   if (history.parts.empty() || !is_span(0, history.duration) ||
+      !std::ranges::all_of(history.parts, has_clock) ||
       !std::ranges::all_of(history.faults, has_span)) {
     return fail(ErrorCode::invalid_argument, "the history has no workload, or an impossible time");
   }
@@ -66,10 +74,13 @@ Micros weak_writes_are_safe_until(Operations operations, const std::vector<Fault
   Micros until = forever;
   if (weak == operations.end()) return until;
   for (const Fault& fault : faults) {
-    const bool moves_data = fault.kind == FaultKind::join || fault.kind == FaultKind::remove;
-    if (moves_data && fault.end >= (*weak)->start) until = std::min(until, fault.start);
+    if (fault.changes_ring() && fault.end >= (*weak)->start) until = std::min(until, fault.start);
   }
   return until;
+}
+
+void add_counts(PropertyCounts& sum, const PropertyCounts& counts) {
+  for (std::size_t i = 0; i < sum.size(); ++i) sum[i] += counts[i];
 }
 
 /// Judges the operations of one part.
@@ -86,7 +97,11 @@ class PartJudge {
       ++verdict_.reads;
     }
     if (!operation.is_final) count(operation);
-    if (operation.action != Action::query && operation.action != Action::range) {
+    verdict_.requests.add(operation);
+    if (operation.action == Action::remove_range) {
+      for (std::uint32_t i = 0; i < keys_per_group; ++i)
+        keys_[operation.key + i].push_back(&operation);
+    } else if (operation.action != Action::query && operation.action != Action::range) {
       keys_[operation.key].push_back(&operation);
     } else if (operation.is_ok()) {
       check_listing(operation, of_listings_);
@@ -119,6 +134,7 @@ class PartJudge {
     }
     if (verdict_.violations > 0) verdict_.conclusion = Conclusion::violated;
     whole.violations += verdict_.violations;
+    add_counts(whole.properties, verdict_.properties);
     whole.parts.push_back(verdict_);
     return {};
   }
@@ -167,7 +183,11 @@ class PartJudge {
           stale_ages_.push_back(age);
         }
         break;
+      case Workload::deletes:
+        check_deletes(operations, part_, history_.faults, findings);
+        break;
     }
+    add_counts(verdict_.properties, findings.counts());
     return findings.take();
   }
 
@@ -191,7 +211,10 @@ class PartJudge {
     }
     const auto unread = std::ranges::count_if(keys_, [](const auto& key) {
       const auto is_final = [](const Operation* each) { return each->is_final && each->is_ok(); };
-      return std::ranges::any_of(key.second, &Operation::may_take_effect) &&
+      const auto writes_key = [](const Operation* each) {
+        return each->may_take_effect() && each->action != Action::remove_range;
+      };
+      return std::ranges::any_of(key.second, writes_key) &&
              std::ranges::none_of(key.second, is_final);
     });
     if (unread == 0 || !part_.needs_final_reads()) return "";
@@ -216,9 +239,12 @@ Result<Verdict> judge(const History& history) {
   if (auto fine = check_form(history); !fine) return std::unexpected(fine.error());
   std::vector<PartJudge> judges;
   for (const Part& part : history.parts) judges.emplace_back(history, part);
-  for (const Operation& operation : history.operations) judges[operation.part].add(operation);
   Verdict verdict{
       .doubts = history.troubles, .pauses = pauses_of(history), .timeline = timeline_of(history)};
+  for (const Operation& operation : history.operations) {
+    judges[operation.part].add(operation);
+    verdict.requests.add(operation);
+  }
   for (PartJudge& each : judges) {
     if (auto done = each.conclude(verdict); !done) return std::unexpected(done.error());
   }

@@ -138,6 +138,8 @@ void check_linearizable(Operations operations, Findings& findings) {
   Links links{{0, {.write = &creation, .has_effect = true}}};
   for (const Operation* each : operations) {
     if (each->is_write()) links[each->value].write = each;
+    const bool shows_value = each->action != Action::write && !each->has_error();
+    if (shows_value && links.size() > 1) findings.count(Property::linearizable);
   }
   connect(operations, links, findings);
   std::vector<Chain> chains;

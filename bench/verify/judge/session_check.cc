@@ -27,6 +27,9 @@ class SessionView {
   }
 
   void on_read(const Operation& read, Findings& findings) {
+    if (std::ranges::any_of(known_, [](const Operation* from) { return from != nullptr; })) {
+      findings.count(Property::sessions);
+    }
     const std::vector<bool> reflected = reflected_by(read);
     for (std::size_t i = 0; i < known_.size(); ++i) {
       const Operation* write = versions_.all()[i].write;

@@ -45,6 +45,11 @@ WritesByDigit writes_by_digit(Operations operations) {
 /// start of `latest`.
 void check_times(const Operation& read, const Digits& times, const WritesByDigit& writes,
                  const Operation& latest, Findings& findings) {
+  const auto is_due = [&latest](const Operation* write) {
+    return write != nullptr && write->is_ok() && write->end < latest.start;
+  };
+  if (std::ranges::any_of(writes, is_due)) findings.count(Property::kept);
+  if (times != Digits{}) findings.count(Property::one_effect);
   for (std::size_t digit = 0; digit < amounts_per_key; ++digit) {
     const Operation* write = writes[digit];
     if (times[digit] != 0) findings.check_origin(read, times[digit] > 0 ? write : nullptr);
@@ -146,6 +151,7 @@ void check_bank(Operations operations, Findings& findings) {
       if (transfers[digit]->start > latest->start) latest = transfers[digit];
     }
     check_times(*read, *times, transfers, *latest, findings);
+    if (snapshot.transfers != 0) findings.count(Property::transactions);
     snapshots.push_back(snapshot);
   }
   check_snapshot_order(std::move(snapshots), findings);

@@ -9,6 +9,7 @@ test('unit bench', executable('unit_bench',
   'workload/zipfian_test.cc',
   implicit_include_directories: false, override_options: unit_options,
   dependencies: [unit_main, bench, json_library]))
-test('unit verify', executable('unit_verify', 'verify/checks_test.cc', 'verify/verdict_test.cc',
+test('unit verify', executable('unit_verify',
+  'verify/checks_test.cc', 'verify/deletes_test.cc', 'verify/verdict_test.cc',
   implicit_include_directories: false, override_options: unit_options,
   dependencies: [unit_main, bench_verify]))

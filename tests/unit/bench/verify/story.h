@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <set>
 #include <string>
 #include <utility>
@@ -30,6 +31,10 @@ class Story {
     return then(
         {.action = Action::remove, .value = 1000 + history.duration, .values = std::move(values)});
   }
+  Story& remove_without_context() { return remove({}).lacks_context(); }
+  Story& remove_range() {
+    return then({.action = Action::remove_range, .value = 1000 + history.duration});
+  }
   /// The further operations come from this client.
   Story& by(std::uint32_t client) {
     client_ = client;
@@ -48,6 +53,29 @@ class Story {
   Story& is_weak() {
     history.operations.back().is_weak = true;
     return *this;
+  }
+
+  Story& lacks_context() {
+    history.operations.back().lacks_context = true;
+    return *this;
+  }
+  Story& reaches(Reach reach) {
+    history.operations.back().reach = reach;
+    return *this;
+  }
+  Story& goes(Route route) {
+    history.operations.back().route = route;
+    return *this;
+  }
+
+  /// Returns the names of the properties that were put to the test, with spaces between them.
+  [[nodiscard]] std::string checked() const {
+    const PropertyCounts counts = judge(history).value().properties;
+    std::string out;
+    for (std::size_t i = 0; i < counts.size(); ++i) {
+      if (counts[i] > 0) out.append(out.empty() ? "" : " ").append(property_texts[i].name);
+    }
+    return out;
   }
 
   /// Returns the names of the broken rules, with spaces between them.

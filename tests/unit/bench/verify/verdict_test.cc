@@ -87,22 +87,67 @@ TEST_CASE("verify: a fault gets the longest pause that it overlaps, and idle cli
   CHECK(verdict.timeline.intervals.at(0).failed == 2);
 }
 
+TEST_CASE("verify: a property counts only if a read could have broken it") {
+  CHECK(Story(Workload::siblings).read({}).write(1).checked() == "");
+  CHECK(Story(Workload::siblings).write(1).lasts().read({1}).checked() == "");
+  CHECK(Story(Workload::siblings).write(1).read({1}).checked() == "kept");
+  CHECK(Story(Workload::siblings).write(1).write(2, {1}).read({2}).checked() == "kept one_effect");
+  CHECK(
+      Story({.workload = Workload::staleness, .may_be_stale = true}).write(1).read({1}).checked() ==
+      "");
+  CHECK(Story(Workload::counters).read({0}).checked() == "");
+  CHECK(Story(Workload::counters)
+            .then({.action = Action::add, .value = 1, .values = {1}})
+            .checked() == "one_effect");
+  CHECK(Story(Workload::sessions).write(1).by(2).read({1}).checked() == "");
+  CHECK(Story(Workload::sessions).write(1).read({1}).checked() == "sessions");
+  CHECK(Story(Workload::linearizable).read({}).write(1).checked() == "");
+  CHECK(Story(Workload::linearizable).write(1).read({1}).checked() == "linearizable");
+  CHECK(Story(Workload::bank).read({0, 0, 0, 0, 0}).checked() == "");
+  CHECK(
+      Story(Workload::indexes).write(1).then({.action = Action::query, .values = {0}}).checked() ==
+      "queries");
+}
+
+TEST_CASE("verify: the verdict names what it has checked, and what not") {
+  Story story(Workload::deletes);
+  story.write(1).remove_without_context().goes(Route::http_other).read({});
+  story.remove_range().goes(Route::http_owner).ends(Outcome::failed);
+  const Verdict verdict = *judge(story.history);
+  const std::string text = text_of(story.history, verdict);
+  CHECK(text.contains(
+      "Checked ports: native (2), http (1), http_at_others (1). Not checked: http_at_owners."));
+  CHECK(text.contains("Checked workloads: deletes (3). Not checked: siblings, "));
+  CHECK(text.contains("Checked properties: delete_without_context (1). Not checked: kept, "));
+  const std::string json = json_of(story.history, verdict);
+  CHECK(json.contains(R"("checked":{"ports":{"native":2,"http":1,"http_at_others":1},)"
+                      R"("workloads":{"deletes":3},"properties":{"delete_without_context":1}})"));
+  CHECK(json.contains(R"("not_checked":{"ports":["http_at_owners"],)"));
+  CHECK(json.contains(R"("requests":{"read":1,"write":1,"remove":1,"remove_without_context":1})"));
+}
+
 TEST_CASE("verify: an impossible history is refused") {
   CHECK(Story(Workload::sets).write(1).write(1).broken().contains("the same value"));
   CHECK(Story(Workload::sets).then({.part = 1}).broken().contains("impossible"));
   CHECK(Story(Workload::bank).write(1, {0, 5}).broken().contains("impossible"));
   CHECK(Story(Workload::linearizable).write(0).broken().contains("impossible"));
+  CHECK(Story(Workload::siblings).remove_range().broken().contains("impossible"));
+  CHECK(Story(Workload::siblings).remove_without_context().broken().contains("impossible"));
+  CHECK(Story(Workload::deletes)
+            .then({.action = Action::remove_range, .key = 1, .value = 1})
+            .broken()
+            .contains("impossible"));
   CHECK(!judge(History{}).has_value());
 }
 
 History history_with_everything() {
   Story story = rounds_of_siblings(2).write(3).is_weak().write(4).ends(Outcome::unknown);
   story.history.operations.back().error = ErrorCode::unknown_outcome;
-  story.read({foreign_value});
+  story.read({foreign_value}).goes(Route::http_other).reaches(Reach::all).lacks_context();
   History history = story.history;
   history.seed = ~std::uint64_t{0};
-  history.parts.push_back({Workload::staleness, "<script>", true, true, "<script>"});
-  history.faults = {{FaultKind::cut, "<script>", 1, 2}};
+  history.parts.push_back({Workload::staleness, "<script>", true, true, "<script>", 7});
+  history.faults = {{FaultKind::cut, "<script>", 1, 2, true}};
   history.exits = {{3, "<script>\n\"two lines\""}};
   history.troubles = {"<script>"};
   return history;
@@ -127,6 +172,20 @@ TEST_CASE("verify: a saved history is read back whole, or not at all") {
     changed.replace(text.find("\"key\":0") + 6, 1, wrong);
     CHECK(read(changed).error().message.starts_with("file:2: "));
   }
+}
+
+TEST_CASE("verify: a history of release 0.4 is read") {
+  std::istringstream in(
+      R"({"format":1,"seed":1,"duration_us":9,"operations":1,"troubles":[],"exits":[],)"
+      R"("parts":[{"workload":"siblings","variant":"","last_write_wins":false,)"
+      R"("may_be_stale":false,"first_error":""}],)"
+      R"("faults":[{"kind":"cut","nodes":"node 1","start_us":1,"end_us":2}]})"
+      "\n"
+      R"({"part":0,"client":0,"key":0,"action":"range","start_us":0,"end_us":0,"value":0,)"
+      R"("argument":0,"values":[],"outcome":"ok"})");
+  const History history = read_history(in, "file").value();
+  CHECK((history.operations.at(0) == Operation{.action = Action::range}));
+  CHECK(!history.faults.at(0).is_aimed);
 }
 
 TEST_CASE("verify: the page escapes every text of a history") {
