@@ -17,6 +17,8 @@ examples:
   ./check --full             everything that has to pass before a change is landed, as CI runs it
   ./check --stage tsan       one stage; can be given several times
   ./check --long             everything, in every build, with long simulations and fuzzing
+  ./check --compatible       the process tests of the last release, on today's programs
+  ./check --compatible 'process http *'      only some of them
 """
 
 
@@ -28,6 +30,10 @@ def parse():
     size.add_argument("--quick", action="store_true", help="unit tests and house rules only")
     size.add_argument("--full", action="store_true", help="what CI runs")
     size.add_argument("--long", action="store_true", help="everything everywhere")
+    size.add_argument("--compatible", nargs="*", metavar="TEST",
+                      help="the tests of the last release, or those that match these patterns")
+    parser.add_argument("--build", metavar="DIRECTORY",
+                        help="with --compatible, take the programs of this Meson build")
     parser.add_argument("--stage", action="append", choices=list(stages.STAGES),
                         help="run only this stage")
     parser.add_argument("--again", action="store_true",
@@ -42,6 +48,10 @@ def parse():
     options = parser.parse_args()
     if options.jobs < 1:
         parser.error("--jobs needs at least 1")
+    if options.compatible is not None and options.stage:
+        parser.error("--compatible does not go with --stage")
+    if options.build and options.compatible is None:
+        parser.error("--build needs --compatible")
     if options.analyze and "house" not in stages.chosen_stages(options):
         parser.error("--analyze needs the stage house")
     if options.analyze and not marks.is_in_history(options.analyze):
@@ -73,6 +83,7 @@ def main():
     finally:
         PROGRAMS.end_all()
         run.lanes.close()
+        run.at_end.close()
     seconds.save()
     lock.close()
     tally.print_failures()

@@ -9,6 +9,7 @@ import shutil
 import subprocess
 
 from . import demo_build, seconds
+from .counting import count, count_planted
 from .programs import run_limited
 
 SYMBOLIZER = "/usr/lib/llvm-19/bin/llvm-symbolizer"
@@ -42,6 +43,10 @@ class Test:
         slowness = self.build.slowness
         scaled = f"COTERIE_TEST_SLOWNESS={slowness} " if slowness > 1 else ""
         return f"{scaled}meson test -C {self.build.directory} -t {3 * slowness} -v '{self.name}'"
+
+    def count(self, output, exit_code):
+        """Returns the counts of a finished run, and a short reason if it failed."""
+        return count_planted(output) if "planted" in self.suites else count(output, exit_code)
 
 
 class Build:
@@ -146,6 +151,17 @@ class DemoBuild(Build):
 
     def compile(self, targets, jobs):
         return self.run([*demo_build.ninja(), f"-j{jobs}", "-k0", *targets])
+
+
+class GivenBuild(Build):
+    """A build that the user has configured. The check only compiles in it."""
+
+    def __init__(self, directory: str) -> None:
+        super().__init__("given", "g++", [])
+        self.directory = directory
+
+    def configure(self, jobs):
+        return self.compile(["build.ninja"], jobs)
 
 
 def make_units_relative(directory: pathlib.Path) -> None:

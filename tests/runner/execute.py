@@ -8,7 +8,7 @@ import tempfile
 
 from . import costs, passed
 from . import seconds as taken
-from .counting import count, count_planted, describe
+from .counting import describe
 from .lane import Job, Lane
 from .programs import run_limited
 
@@ -104,8 +104,7 @@ def command_of(test):
 
 def report(tally, traces, test, output, exit_code, seconds):
     """Counts the results of a test, and returns them. A remembered run has no `seconds`."""
-    planted = "planted" in test.suites
-    counts, why = count_planted(output) if planted else count(output, exit_code)
+    counts, why = test.count(output, exit_code)
     tally.add(f"{test.build.name}: {test.name}", counts, describe(counts, why, seconds), output,
               test.again)
     for label, trace in TRACE.findall(output):

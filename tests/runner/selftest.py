@@ -15,8 +15,9 @@ import types
 import unittest
 from unittest import mock
 
-from . import (clang_tidy, costs, demo_build, fuzzing, generated, includes, lint, lint_mark, marks,
-               occasional, script_lint, seconds, stages)
+from . import (clang_tidy, compatible, costs, demo_build, fuzzing, generated, includes, lint,
+               lint_mark, marks, occasional, script_lint, seconds, stages)
+from .allowed_breaks import BREAKS, Break
 from .build import Build, Test, make_units_relative
 from .counting import count, count_planted
 from .execute import Lanes, command_of
@@ -209,6 +210,47 @@ class Running(unittest.TestCase):
     def test_the_paths_of_occasional_tests_exist(self):
         for paths in occasional.TESTS.values():
             self.assertEqual([path for path in paths if not os.path.exists(path)], [])
+
+
+class Compatible(unittest.TestCase):
+    PROGRAM = """import unittest
+class Old(unittest.TestCase):
+    def test_good(self): pass
+    def test_bad(self):
+        for word in ("first", "second"):
+            with self.subTest(): self.fail(word.upper())
+unittest.main()"""
+
+    def line_with(self, *failures):
+        breaks = tuple(Break("process x", case, words, "closes a hole", "a change")
+                       for case, words in failures)
+        test = compatible.OldTest("process x", [], {}, ".", 1, [], [], None, breaks)
+        output, exit_code, _ = run_limited([sys.executable, "-c", self.PROGRAM], {}, ".")
+        counts, why = test.count(output, exit_code)
+        return counts.failed, why
+
+    def test_a_row_excuses_only_its_own_failure(self):
+        first, second = ("Old.test_bad", "FIRST"), ("Old.test_bad", "SECOND")
+        self.assertEqual(self.line_with(), (2, "not listed: Old.test_bad"))
+        self.assertEqual(self.line_with(first)[0], 1)
+        self.assertEqual(self.line_with(first, second)[0], 0)
+        failed, why = self.line_with(first, second, ("Old.test_good", "FIRST"))
+        self.assertEqual(failed, 1)
+        self.assertIn("did not fail that way: Old.test_good", why)
+
+    def test_a_row_needs_a_known_reason_and_test(self):
+        self.assertEqual(compatible.mistakes_in(BREAKS, {row.test for row in BREAKS}), [])
+        for row in (Break("process x", "A.test_a", "words", "is simpler", "a change"),
+                    Break("process y", "A.test_a", "words", "prevents a loss", "a change"),
+                    Break("process x", "A.test_a", "", "prevents a loss", "a change")):
+            self.assertEqual(len(compatible.mistakes_in([row], {"process x"})), 1)
+
+    def test_an_edit_that_does_not_fit_stops_the_check(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (folder / "file").write_text("old")
+        compatible.edit(folder, [("file", "old", "new")])
+        with self.assertRaises(compatible.CannotRun):
+            compatible.edit(folder, [("file", "old", "new")])
 
 
 class Scheduling(unittest.TestCase):

@@ -1,14 +1,20 @@
 """The stages of ./check, and what each of them has to run."""
 
+import contextlib
+import fnmatch
 import os
 import resource
 import sys
+import tempfile
 import textwrap
 import time
 
+from ..process import releases
 from . import (clang_tidy, fuzzing, lint, lint_mark, marks, occasional, passed, python_lint,
                script_lint, seconds)
-from .build import Build, DemoBuild
+from .allowed_breaks import BREAKS
+from .build import Build, DemoBuild, GivenBuild
+from .compatible import ABOUT_OWN_FILES, LIST, CannotRun, OldTree, mistakes_in
 from .counting import count, describe
 from .execute import Lanes
 from .programs import run_limited
@@ -40,6 +46,8 @@ ASAN_FASTER = ["-Doptimization=1", "-Ddebug=false", ASAN[0],
 def chosen_stages(options):
     if options.stage:
         return options.stage
+    if options.compatible is not None:
+        return ["compatible"]
     if options.quick:
         return ["style", "quick"]
     if options.long:
@@ -61,7 +69,8 @@ class Run:
         self.chosen = set()
         self.later = []  # steps for which no process test waits
         self.has_style = False
-        self.has_releases = False
+        self.built_releases = set()  # the source trees whose old nodes are built
+        self.at_end = contextlib.ExitStack()
 
     def all_stages(self):
         began, head = time.monotonic(), occasional.MARK.clean_head()
@@ -84,7 +93,8 @@ class Run:
             say(f"{len(self.records.found)} deterministic tests did not run again, because the "
                 "same programs have passed them on this machine. --again runs them.")
         self.records.remove_unused()
-        say(left_out(self.known - self.chosen, stages))
+        if stages != ["compatible"]:
+            say(left_out(self.known - self.chosen, stages))
         if "release" not in stages or self.tally.failed:
             return
         skipped = [name for name in occasional.TESTS if f"release: {name}" in self.tally.unproven]
@@ -113,18 +123,21 @@ class Run:
         real = [test for test in tests if test.kind == "process"]
         others = [test for test in tests if test.kind != "process"]
         if real and self.compile(build, build.targets_of(real)):
-            self.lanes.begin([test for test in real if not test.needs_releases], scale)
-            if mixed := [test for test in real if test.needs_releases]:
-                self.build_releases(build)
-                self.lanes.begin(mixed, scale)
+            self.begin_processes(real, scale)
         self.once_built(build, others, lambda: self.lanes.begin(others, scale))
 
-    def build_releases(self, build):
+    def begin_processes(self, tests, scale):
+        self.lanes.begin([test for test in tests if not test.needs_releases], scale)
+        if mixed := [test for test in tests if test.needs_releases]:
+            self.build_releases(mixed[0].build, mixed[0].workdir)
+            self.lanes.begin(mixed, scale)
+
+    def build_releases(self, build, source):
         """Builds the old nodes, so that no test waits for a compiler. Tests report a failure."""
-        if not self.has_releases:
-            run_limited([sys.executable, "tests/process/releases.py"], build.environment(), ".",
+        if source not in self.built_releases:
+            run_limited([sys.executable, "tests/process/releases.py"], build.environment(), source,
                         name="old releases: ninja in all", yields=True)
-        self.has_releases = True
+        self.built_releases.add(source)
 
     def once_built(self, build, tests, begin):
         """Builds the programs of these tests later, and then calls `begin`."""
@@ -202,6 +215,34 @@ def release(run):
     if tests and changes.reach("bench/micro"):
         benchmarks = build.targets(lambda target: target["name"].endswith("_bench"))
         run.later.append(lambda: run.compile(build, benchmarks))
+
+
+def compatible(run):
+    """g++, optimized: the process tests of the last release, on today's programs"""
+    build = GivenBuild(run.options.build) if run.options.build else release_build(run.options)
+    if not run.has_built(build, build.configure(run.options.jobs)):
+        return
+    folder = run.at_end.enter_context(tempfile.TemporaryDirectory(prefix="coterie-release-"))
+    os.chmod(folder, 0o755)  # some tests run programs as another user
+    old = OldTree(folder)
+    try:
+        old.check_out(releases.LAST)
+    except CannotRun as error:
+        run.tally.fail("compatible", f"the tests of {releases.LAST} cannot run", str(error))
+        return
+    known = old.tests_for(build, BREAKS)
+    for mistake in mistakes_in(BREAKS, {test.name for test in known}):
+        run.tally.fail(f"compatible: {LIST}", mistake)
+    for name, why in ABOUT_OWN_FILES.items():
+        say(f"  {name} does not run, because {why}")
+    for pattern in run.options.compatible or ["*"]:
+        if not (names := fnmatch.filter([test.name for test in known], pattern)):
+            run.tally.fail(f"compatible: {pattern}", "the release has no such test")
+        run.chosen |= set(names)
+    tests = [test for test in known if test.name in run.chosen]
+    # Helpers such as the load generator come from today's build, under their old paths.
+    if tests and run.compile(build, old.targets_of(tests)):
+        run.begin_processes(tests, "normal")
 
 
 def release_build(options):
@@ -316,4 +357,5 @@ def check_arm64(run):
 
 
 STAGES = {stage.__name__: stage
-          for stage in (quick, first, process, release, tsan, sanitizers, style, house, arm64)}
+          for stage in (quick, first, process, release, tsan, sanitizers, style, house, arm64,
+                        compatible)}
