@@ -8,15 +8,12 @@
 #include "base/env/file.h"
 #include "base/error.h"
 #include "base/packing/key_file.h"
+#include "base/secret_names.h"
 
 // The small files of the data directory that hold secrets. They are encrypted with the keys of
 // `storage.key_file`, if there are any. A node can fetch their contents again from the cluster.
 
 namespace coterie {
-
-/// The node's copy of the users, with their password hashes and access keys.
-inline constexpr const char* users_file = "accounts";
-inline constexpr const char* gossip_keys_file = "gossip-keys";
 
 /// Returns the bytes to store in the file `name`. The first key encrypts them.
 [[nodiscard]] Bytes encrypt_secrets(std::span<const SecretKey> keys, const std::string& name,

@@ -10,7 +10,9 @@
 
 #include "base/codec.h"
 #include "base/env/posix/local_proof.h"
+#include "base/env/posix/memory_secret.h"
 #include "base/local_user.h"
+#include "base/secret_names.h"
 #include "node/common/account_modes.h"
 #include "node/common/secret_files.h"
 #include "node/config/first_start_rows.h"
@@ -289,7 +291,9 @@ void NodeAccounts::stop() {
   store_->interrupt();
   keeper_->stop();
   passwords_.stop();
-  if (is_password_in_memory_) remove_private_file(*files_, local_password_file);
+  if (!password_in_memory_.is_open()) return;
+  password_in_memory_ = FileDescriptor();
+  remove_private_file(*files_, local_password_file);
 }
 
 ViewVerdict NodeAccounts::review(const RingView& view, Node& node) {
@@ -370,11 +374,14 @@ void NodeAccounts::write_local_password(const Config& config) {
   // Tools read this password without the storage key, so it cannot be encrypted. But a snapshot of
   // the disk must not open the running node.
   if (!config.storage.keys.empty()) {
-    const auto linked = link_private_memory(*files_, local_password_file, password);
-    is_password_in_memory_ = linked.has_value();
-    if (!linked) log_.warn("accounts", linked.error().message + "; it is readable on the disk");
+    auto linked = link_memory_secret(files_->root(), local_password_file, password);
+    if (linked) {
+      password_in_memory_ = *std::move(linked);
+    } else {
+      log_.warn("accounts", linked.error().message + "; it is readable on the disk");
+    }
   }
-  const auto written = is_password_in_memory_
+  const auto written = password_in_memory_.is_open()
                            ? Result<void>()
                            : replace_private_file(*files_, local_password_file, password);
   if (written) {

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "base/env/posix/file_descriptor.h"
 #include "base/env/posix/posix_file.h"
 #include "node/accounts/accounts.h"
 #include "node/accounts/keeper.h"
@@ -86,7 +87,7 @@ class NodeAccounts {
   [[nodiscard]] const std::string& local_password() const { return local_password_; }
   /// Returns the directory in which a tool may create a LocalProof. Empty if no tool needs one.
   [[nodiscard]] std::string proof_directory() const {
-    return is_password_in_memory_ ? files_->root() : "";
+    return password_in_memory_.is_open() ? files_->root() : "";
   }
 
  private:
@@ -109,7 +110,7 @@ class NodeAccounts {
   PasswordChecks passwords_;
   Accounts accounts_;
   std::string local_password_;
-  bool is_password_in_memory_ = false;
+  FileDescriptor password_in_memory_;
   std::unique_ptr<PosixFileSystem> files_;
   std::optional<NodeUserStore> store_;
   std::optional<Keeper> keeper_;

@@ -1,29 +1,19 @@
 #include "node/process/private_files.h"
 
 #include <fcntl.h>
-#include <unistd.h>
 
-#include <cerrno>
-#include <cstdlib>
 #include <filesystem>
 #include <system_error>
 #include <utility>
 
+#include "base/env/posix/memory_secret.h"
 #include "base/env/posix/secret_file.h"
-#include "base/hash.h"
-#include "base/ids.h"
+#include "base/secret_names.h"
 #include "node/common/identity.h"
 #include "node/common/secret_files.h"
 
 namespace coterie {
 namespace {
-
-/// A copy of the data directory has another prefix, so its node leaves the original's file alone.
-std::string memory_prefix_of(const PosixFileSystem& files) {
-  std::error_code unknown;
-  const std::string directory = std::filesystem::canonical(files.root(), unknown).string();
-  return "/dev/shm/coterie-" + to_hex(hash64(directory)) + "-";
-}
 
 Result<void> reseal_secret_file(PosixFileSystem& files, std::span<const SecretKey> keys,
                                 const std::string& name) {
@@ -56,27 +46,8 @@ Result<void> replace_private_file(PosixFileSystem& files, const std::string& nam
   return files.sync_directory("");
 }
 
-Result<void> link_private_memory(PosixFileSystem& files, const std::string& name,
-                                 BytesView content) {
-  std::string target = memory_prefix_of(files) + "XXXXXX";
-  const std::string link = files.root() + "/" + name;
-  const FileDescriptor file(::mkostemp(target.data(), O_CLOEXEC));
-  if (file.is_open() &&
-      ::write(file.get(), content.data(), content.size()) == std::ssize(content) &&
-      ::symlink(target.c_str(), link.c_str()) == 0) {
-    return {};
-  }
-  const std::string why = std::generic_category().message(errno);
-  if (file.is_open()) ::unlink(target.c_str());
-  return fail(ErrorCode::io, "cannot keep " + link + " in /dev/shm: " + why);
-}
-
 void remove_private_file(PosixFileSystem& files, const std::string& name) {
-  std::error_code no_link;
-  const auto target = std::filesystem::read_symlink(files.root() + "/" + name, no_link);
-  if (target.parent_path() == "/dev/shm" && target.string().starts_with(memory_prefix_of(files))) {
-    ::unlink(target.c_str());
-  }
+  remove_memory_secret(files.root(), name);
   (void)files.remove(name);
   (void)files.remove(name + ".new");
 }

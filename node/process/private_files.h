@@ -16,10 +16,7 @@ namespace coterie {
 [[nodiscard]] Result<void> replace_private_file(PosixFileSystem& files, const std::string& name,
                                                 BytesView content);
 
-/// Creates `name` as a symbolic link to a private file in memory, which no copy of the disk has.
-[[nodiscard]] Result<void> link_private_memory(PosixFileSystem& files, const std::string& name,
-                                               BytesView content);
-/// Removes what the two functions above have made, also in an earlier run.
+/// Removes what replace_private_file() or link_memory_secret() has made, also in an earlier run.
 void remove_private_file(PosixFileSystem& files, const std::string& name);
 
 /// Encrypts the files of node/common/secret_files.h with the first key, and removes those for which

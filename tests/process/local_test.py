@@ -147,6 +147,54 @@ class Local(unittest.TestCase):
         self.local("delete")
         self.assertTrue(other_has_ended())
 
+    def node_with_secrets(self, data="data", has_key=True):
+        """Starts a node with accounts. Returns the file that has its password."""
+        config = pathlib.Path(self.local("start --nodes 1 --free-ports")[0]["config"])
+        self.local("stop")
+        key = self.scratch / "key"
+        key.touch(0o600)
+        key.write_text("1" * 64)
+        config.write_text(config.read_text().replace("'data'", f"'{data}'") +
+                          '[accounts]\nmode = "optional"\n' +
+                          (f'[storage]\nkey_file = "{key}"\n' if has_key else ""))
+        self.local("start")
+        secret = (config.parent / data / "local-password").resolve(strict=True)
+        self.addCleanup(secret.unlink, missing_ok=True)
+        self.assertEqual(str(secret.parent) == "/dev/shm", has_key)
+        return secret
+
+    def test_delete_removes_the_secret_in_memory(self):
+        moved = self.scratch / "moved"
+        for before, directory in ((lambda: None, self.directory),
+                                  (lambda: shutil.rmtree(self.directory / "node1"), self.directory),
+                                  (lambda: shutil.rmtree(self.directory), self.directory),
+                                  (lambda: self.directory.rename(moved), moved)):
+            secret = self.node_with_secrets()
+            self.local("kill 1")
+            before()
+            self.local("delete", directory=directory)
+            self.assertFalse(secret.exists())
+
+    def test_delete_removes_the_secrets_of_data_that_stays(self):
+        for has_key in (True, False):
+            data, copy = self.scratch / f"data-{has_key}", self.scratch / "copy"
+            secret = self.node_with_secrets(data, has_key)
+            (data / "gossip-keys.new").touch()
+            shutil.copytree(self.directory, copy, symlinks=True)
+            self.local("delete", directory=copy)
+            self.assertTrue(secret.exists())
+            self.local("delete")
+            self.assertFalse(secret.exists())
+            self.assertEqual([name for name in os.listdir(data) if name.startswith(
+                ("local-password", "accounts", "gossip-keys", "epochs"))], ["epochs"])
+
+    def test_delete_of_a_copy_keeps_the_secret_of_the_original(self):
+        secret, copy = self.node_with_secrets(), self.scratch / "copy"
+        shutil.copytree(self.directory, copy, symlinks=True, ignore=lambda folder, names: (
+            set(names) - {"LOCK", "local-password"} if folder.endswith("/data") else ()))
+        self.local("delete", directory=copy)
+        self.assertTrue(secret.exists())
+
     def test_delete_keeps_the_files_of_the_user(self):
         target = self.scratch / "target"
         target.mkdir()

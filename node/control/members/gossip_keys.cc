@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/limits/gossip_limits.h"
+#include "base/secret_names.h"
 #include "node/common/identity.h"
 
 namespace coterie {

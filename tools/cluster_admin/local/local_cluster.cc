@@ -12,7 +12,10 @@
 #include <system_error>
 #include <utility>
 
+#include "base/env/posix/memory_secret.h"
 #include "base/env/posix/paths.h"
+#include "base/env/posix/posix_file.h"
+#include "base/secret_names.h"
 #include "tools/cli/profile.h"
 #include "tools/cluster_admin/local/local_cut.h"
 
@@ -39,6 +42,33 @@ std::filesystem::path outermost_missing_parent(const std::filesystem::path& dire
     if (!std::filesystem::exists(parent, ignored)) out = parent;
   }
   return out;
+}
+
+std::filesystem::path node_folder(const std::filesystem::path& cluster, std::size_t number) {
+  return cluster / ("node" + std::to_string(number));
+}
+
+/// A setting or a link may put the data directory outside of the node's folder. Its data then
+/// stays, but not its files with secrets.
+Result<void> erase_secrets_in(const std::filesystem::path& data) {
+  std::error_code error;
+  if (data.empty()) return {};
+  if (!std::filesystem::exists(data / "LOCK", error)) {  // it is gone, or no node has used it
+    remove_memory_secrets_of(data);
+    return {};
+  }
+  // The copy of a cluster may name the data directory of a node that still runs.
+  const auto lock = DirectoryLock::take(data);
+  if (!lock && lock.error().code == ErrorCode::refused) return {};
+  remove_memory_secret(data, local_password_file);
+  remove_memory_secrets_of(data);
+  for (const std::string name : secret_file_names) {
+    for (const auto& file : {data / name, data / (name + ".new")}) {
+      std::filesystem::remove(file, error);
+      if (error) return directory_failure(file, error);
+    }
+  }
+  return {};
 }
 
 }  // namespace
@@ -79,18 +109,15 @@ Result<LocalCluster> LocalCluster::open(const std::filesystem::path& directory, 
   // Find the highest node number that has a folder. Search downwards, because the user may have
   // deleted a folder in the middle.
   std::size_t count = local_nodes_most;
-  while (count > 0 && !std::filesystem::exists(cluster.folder_of(count), error)) --count;
+  while (count > 0 && !std::filesystem::exists(node_folder(cluster.directory_, count), error))
+    --count;
   while (cluster.nodes_.size() < count) cluster.read_next_node();
   read_local_sides(cluster.directory_, cluster.nodes_);
   return cluster;
 }
 
-std::filesystem::path LocalCluster::folder_of(std::size_t number) const {
-  return directory_ / ("node" + std::to_string(number));
-}
-
 void LocalCluster::read_next_node() {
-  const auto folder = folder_of(nodes_.size() + 1);
+  const auto folder = node_folder(directory_, nodes_.size() + 1);
   nodes_.push_back({.number = nodes_.size() + 1,
                     .directory = folder,
                     .config = read_local_config(folder),
@@ -106,7 +133,7 @@ Result<void> LocalCluster::grow(std::size_t count, bool wants_free_ports,
   }
   if (auto planned = plan_local_nodes(configs, count, wants_free_ports); !planned) return planned;
   while (nodes_.size() < count) {
-    const auto folder = folder_of(nodes_.size() + 1);
+    const auto folder = node_folder(directory_, nodes_.size() + 1);
     std::error_code error;
     std::filesystem::create_directory(folder, error);
     if (error) return directory_failure(folder, error);
@@ -120,7 +147,7 @@ Result<void> LocalCluster::grow(std::size_t count, bool wants_free_ports,
 
 Result<std::vector<std::string>> LocalCluster::erase() {
   auto ended = end_local_nodes(nodes_, SIGKILL);
-  if (ended) ended = kill_all_local_nodes(directory_);
+  if (ended) ended = erase_local_remains(directory_);
   if (!ended) return std::unexpected(ended.error());
   std::error_code error;
   for (; !nodes_.empty(); nodes_.pop_back()) {
@@ -198,6 +225,17 @@ Result<void> kill_all_local_nodes(const std::filesystem::path& cluster) {
     if (process.ends_within(local_stop_patience)) continue;
     return fail(ErrorCode::unavailable,
                 "the node with the process id " + std::to_string(process.id()) + " does not stop");
+  }
+  return {};
+}
+
+Result<void> erase_local_remains(const std::filesystem::path& cluster) {
+  if (auto killed = kill_all_local_nodes(cluster); !killed) return killed;
+  for (std::size_t number = 1; number <= local_nodes_most; ++number) {
+    const auto folder = node_folder(cluster, number);
+    for (const auto& data : {folder / local_data_folder, local_data_directory(folder)}) {
+      if (auto erased = erase_secrets_in(data); !erased) return erased;
+    }
   }
   return {};
 }

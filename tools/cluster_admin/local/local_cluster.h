@@ -52,7 +52,6 @@ class LocalCluster {
   /// Returns false if another command has deleted the cluster meanwhile.
   [[nodiscard]] Result<bool> lock(bool may_create);
   void remove_directory() const;
-  [[nodiscard]] std::filesystem::path folder_of(std::size_t number) const;
   void read_next_node();
 
   std::filesystem::path directory_;
@@ -69,5 +68,8 @@ class LocalCluster {
 [[nodiscard]] Result<void> end_local_nodes(std::span<LocalNode> nodes, int signal_number);
 /// Kills each node that LocalProcess::find_all() finds, and waits until it has exited.
 [[nodiscard]] Result<void> kill_all_local_nodes(const std::filesystem::path& cluster);
+/// Kills all these nodes, and removes the secrets of the cluster's nodes, wherever they lie. The
+/// cluster's directory may be gone.
+[[nodiscard]] Result<void> erase_local_remains(const std::filesystem::path& cluster);
 
 }  // namespace coterie::admin_tool

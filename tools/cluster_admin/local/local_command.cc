@@ -247,7 +247,7 @@ int report_missing_cluster(const Options& options, const LocalOptions& own, Erro
     return complain(options, exit_degraded, error);
   }
   // The user may have deleted the directory while its nodes were running.
-  const auto killed = own.action == "delete" ? kill_all_local_nodes(own.directory) : Result<void>();
+  const auto killed = own.action == "delete" ? erase_local_remains(own.directory) : Result<void>();
   if (!killed) return complain(options, exit_degraded, killed.error());
   if (options.json) print_local_json(own.directory, {});
   return complain(options, exit_well, error);

@@ -178,7 +178,7 @@ Result<void> write_local_config(const std::filesystem::path& directory, const Lo
   std::ofstream file(path);
   file << "# You may edit this file. `cluster-admin local restart` makes the node read it.\n"
        << "# Every setting: coterie-node --print-settings\n\n"
-       << "[node]\ndata_directory = 'data'\nshards = 1\n"
+       << "[node]\ndata_directory = '" << local_data_folder << "'\nshards = 1\n"
        << "name = " << toml::value(directory.filename().string()) << "\n"
        << "zone = " << toml::value(directory.filename().string()) << "\n";
   if (config.site == local_witness_site) {
@@ -274,6 +274,16 @@ Result<LocalConfig> read_local_config(const std::filesystem::path& directory) {
     for (const auto& member : *members) config.initial_members.emplace_back(member.value_or(""));
   }
   return config;
+}
+
+std::filesystem::path local_data_directory(const std::filesystem::path& directory) {
+  try {
+    const toml::table file = toml::parse_file((directory / local_config_file).string());
+    const std::string data = file["node"]["data_directory"].value_or("");
+    return data.empty() ? std::filesystem::path() : directory / data;
+  } catch (const toml::parse_error&) {
+    return {};
+  }
 }
 
 }  // namespace coterie::admin_tool

@@ -34,6 +34,8 @@ struct LocalConfig {
 };
 
 inline constexpr const char* local_witness_site = "witness";
+/// The data directory of a new node, below its own directory.
+inline constexpr const char* local_data_folder = "data";
 
 /// Appends node configurations to `nodes` until it has `count` entries. If `nodes` was empty, the
 /// new nodes form a new cluster. Otherwise they find the existing one, and wait to be joined.
@@ -51,5 +53,7 @@ inline constexpr const char* local_witness_site = "witness";
 [[nodiscard]] std::filesystem::path fresh_local_profile(const std::filesystem::path& directory);
 /// Reads the configuration file in a node's directory. The user may have edited it.
 [[nodiscard]] Result<LocalConfig> read_local_config(const std::filesystem::path& directory);
+/// Returns the data directory that the file in a node's directory names, or an empty path.
+[[nodiscard]] std::filesystem::path local_data_directory(const std::filesystem::path& directory);
 
 }  // namespace coterie::admin_tool
