@@ -428,6 +428,11 @@ class Indexes(unittest.TestCase):
         code, _, errors = cluster.try_admin(*create)
         self.assertNotEqual(code, 0)
         self.assertRegex(errors, r"indexes only when all.*install a newer version.*\(0\.3\.0")
+        # The old node itself knows neither the path of a new command nor a new setting.
+        for words in (create, ("index", "list"), ("bucket", "set", "default", "--max-rate", "100")):
+            code, _, errors = cluster.try_admin(*words, at=1)
+            self.assertEqual(code, 2)
+            self.assertRegex(errors, r"runs 0\.3\.0.*upgrade these nodes first: [^,]+$")
 
         self.assertEqual(old.terminate(), 0)
         old.program = NODE

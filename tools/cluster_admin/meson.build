@@ -1,5 +1,5 @@
 admin_tool_lib = static_library('coterie_admin_tool',
-  'command.cc', 'fetch.cc', 'first_node.cc', 'session.cc',
+  'command.cc', 'fetch.cc', 'first_node.cc', 'session.cc', 'upgrade_advice.cc',
   'certificates/certificates.cc', 'certificates/pem_files.cc',
   'backups/backup_command.cc', 'backups/backup_parts.cc', 'backups/verify_backup_command.cc',
   'backups/restore_accounts.cc', 'backups/restore_checks.cc', 'backups/restore_command.cc',

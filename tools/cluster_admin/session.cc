@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "tools/cli/error_json.h"
+#include "tools/cluster_admin/upgrade_advice.h"
 #include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/name_views.h"
 #include "tools/cluster_admin/views/plan_views.h"
@@ -57,6 +58,19 @@ bool is_document(const Fetched& answer) {
 
 bool is_usage(const Fetched& answer) {
   return answer.status == 400 || answer.status == 404;
+}
+
+/// Adds advice to the error of a wrong command, if the node that has refused it is old.
+Error usage_refusal(const tool::Access& access, const Address& node, const std::string& path,
+                    Error error) {
+  bool lacks_path = false;
+  if (error.code == ErrorCode::not_found) {  // this may also be about a node or a user
+    const auto bare = fetch(access, node, path.substr(0, path.find('?')));
+    lacks_path = bare && bare->status == 404;
+  }
+  const auto members = fetch(access, node, "/v1/members");
+  if (members) error.message = with_upgrade_advice(error, lacks_path, members->body);
+  return error;
 }
 
 template <class Keep>
@@ -121,7 +135,10 @@ std::expected<Fetched, int> ask(const Options& options, const std::string& path)
   if (is_document(*fetched)) return *std::move(fetched);
   auto error = error_in(*fetched);
   if (!error) return std::unexpected(unreachable(options, no_admin_door(*fetched)));
-  if (is_usage(*fetched)) return std::unexpected(complain(options, exit_usage, *error));
+  if (is_usage(*fetched)) {
+    return std::unexpected(
+        complain(options, exit_usage, usage_refusal(options.access, *door, path, *error)));
+  }
   if (error->code == ErrorCode::unauthenticated || error->code == ErrorCode::forbidden) {
     return std::unexpected(complain(options, exit_degraded, *error));
   }
@@ -176,7 +193,9 @@ std::expected<std::string, int> tell_one(const Options& options, const Address& 
                  "cannot reach the node at " + door.text() + ": " + no_admin_door(*answer)));
   }
   error->message = ask_names(options).added_to(with_short_ids(error->message));
-  return std::unexpected(complain(options, is_usage(*answer) ? exit_usage : exit_degraded, *error));
+  if (!is_usage(*answer)) return std::unexpected(complain(options, exit_degraded, *error));
+  return std::unexpected(
+      complain(options, exit_usage, usage_refusal(options.access, door, path, *error)));
 }
 
 std::expected<std::string, int> tell_node(const Options& options, const std::string& path,
@@ -326,7 +345,9 @@ Told tell(const Options& options, const Members& members, const std::string& pat
     const auto why = said ? said->message : no_admin_door(*answer);
     // The order itself is invalid, so the other nodes would refuse it too.
     if (out.code == exit_usage) {
-      wrong.message = why;
+      const auto at =
+          static_cast<std::size_t>(std::ranges::find(members.ids, id) - members.ids.begin());
+      wrong = usage_refusal(members.access, members.doors.at(at), path, {wrong.code, why});
       break;
     }
     wrong.message += (wrong.message.empty() ? "" : "\n");
