@@ -154,4 +154,10 @@ std::optional<std::uint64_t> parse_date(std::string_view text) {
   return std::nullopt;
 }
 
+std::optional<std::uint64_t> parse_strict_date(std::string_view text) {
+  const bool is_iso = !text.empty() && text.front() >= '0' && text.front() <= '9';
+  if (is_iso && text.find_first_of(" tz") != std::string_view::npos) return std::nullopt;
+  return parse_date(text);
+}
+
 }  // namespace coterie::http

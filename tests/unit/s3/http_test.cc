@@ -2,6 +2,11 @@
 
 #include <doctest/doctest.h>
 
+#include <string>
+
+#include "base/text/base64.h"
+#include "node/ports/s3/formats/form.h"
+
 namespace coterie::s3 {
 namespace {
 
@@ -44,6 +49,26 @@ TEST_CASE("a date may have any offset and any fraction") {
   }
   CHECK(!parse_date("1970-01-01T00:00:00+00:01"));
   CHECK(!parse_date("9999-12-31T23:59:59-00:01"));
+}
+
+TEST_CASE("a POST policy is refused if its date is malformed") {
+  constexpr std::uint64_t before_noon_ms = 1'893'499'199'000;
+  const auto policy_with = [](const std::string& date) {
+    const std::string policy =
+        R"({"conditions": [{"bucket": "b"}], "expiration": ")" + date + R"("})";
+    BodyTerms terms;
+    return check_policy({{"policy", to_base64(policy)}}, "b", before_noon_ms, terms);
+  };
+  for (const char* date : {"2030-01-01T12:00:00Z", "2030-01-01T14:00:00.123456+02:00",
+                           "20300101T120000Z", "Tue, 01 Jan 2030 12:00:00 GMT"}) {
+    CHECK_MESSAGE(policy_with(date).has_value(), std::string(date));
+  }
+  for (const char* date : {"2030-01-01 12:00:00.123456+00:00", "2030-01-01t12:00:00Z",
+                           "2030-01-01T12:00:00z", "20300101 120000Z", "2030-01-01", ""}) {
+    const auto checked = policy_with(date);
+    CHECK_MESSAGE((!checked && checked.error().fault == Fault::invalid_policy), std::string(date));
+    CHECK_MESSAGE(!parse_strict_date(date), std::string(date));
+  }
 }
 
 }  // namespace

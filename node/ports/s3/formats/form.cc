@@ -129,7 +129,7 @@ Outcome<void> check_policy(Pairs fields, std::string_view bucket, std::uint64_t 
       !conditions->is_array()) {
     return refusal(Fault::invalid_policy, "a policy needs `expiration` and `conditions`");
   }
-  const auto end_ms = parse_date(*expiration->get_ptr<const std::string*>());
+  const auto end_ms = parse_strict_date(*expiration->get_ptr<const std::string*>());
   if (!end_ms) return refusal(Fault::invalid_policy, "the policy's expiration is not a date");
   if (*end_ms <= now_ms) return refusal(Fault::access_denied, "the policy has expired");
   // The condition on the bucket is about the bucket in the URL, whatever a field says.

@@ -11,6 +11,7 @@ using http::iso_date;
 using http::Pairs;
 using http::parse_date;
 using http::parse_query;
+using http::parse_strict_date;
 using http::unquoted;
 using http::value_in;
 
