@@ -9,7 +9,7 @@ from digests import checksum
 from s3_cluster import MIB, S3Cluster, WithBucket, noise
 
 from cluster import ADMIN, run, wait_until
-from releases import LAST_OF_0_2, node_of
+from releases import LAST, LAST_OF_0_2, LAST_OF_0_3, node_of
 
 BLOCK = ("BlockPublicAcls", "IgnorePublicAcls", "BlockPublicPolicy", "RestrictPublicBuckets")
 
@@ -235,6 +235,35 @@ class Upgrade(unittest.TestCase):
                 self.assertEqual(cluster.request("GET", f"/{name}/a").status, 403)
                 s3.delete_object(Bucket=name, Key="a")
                 self.assertEqual(cluster.signed("GET", f"/{name}/a?versionId=null").body, b"old")
+
+    def test_a_new_checksum_is_sound_or_absent_after_the_way_back(self):
+        cluster = self.enterContext(S3Cluster(peers=1))
+        peer, name = cluster.peers[0], "x-amz-checksum-sha512"
+        new_program, given = peer.program, {name: checksum("sha512", b"a")}
+
+        def restart(program, *arguments):
+            self.assertEqual(peer.terminate(), 0)
+            peer.program = program
+            peer.start(arguments=arguments)
+            cluster.wait_ready()
+
+        def checksums(key):
+            answer = cluster.signed("GET", "/files/" + key, {"x-amz-checksum-mode": "ENABLED"})
+            self.assertEqual(answer.body, b"a")
+            return {each: value for each, value in answer.headers.items()
+                    if each.startswith("x-amz-checksum-") and not each.endswith("-type")}
+
+        cluster.start()
+        self.assertEqual(cluster.signed("PUT", "/files").outcome, 200)
+        self.assertEqual(cluster.signed("PUT", "/files/free", given, b"a").outcome, 200)
+        restart(new_program, "--set", "cluster.hold_upgrade=0.4.0")
+        self.assertEqual(cluster.signed("PUT", "/files/held", given, b"a").outcome, 200)
+        restart(node_of(LAST_OF_0_3))
+        self.assertEqual(checksums("free"), {})
+        restart(node_of(LAST))
+        self.assertEqual(checksums("held"), given)
+        restart(new_program)
+        self.assertEqual([checksums("free"), checksums("held")], [given, given])
 
     def test_encryption_waits_for_the_hold_and_then_binds_new_nodes(self):
         cluster = self.enterContext(S3Cluster(peers=1))

@@ -17,8 +17,9 @@ constexpr AccessBlock whole_block{true, true, true, true};
 
 struct Administered : PaperBucket {
   Administered() {
-    asker = {
-        .sender = {"root", {{Role::admin, ""}}}, .confirmed_ms = UINT64_MAX, .may_upgrade = true};
+    asker = {.sender = {"root", {{Role::admin, ""}}},
+             .confirmed_ms = UINT64_MAX,
+             .known = Known::format_2};
     must(SetAccessBlock{});
   }
   template <class Call>

@@ -18,8 +18,9 @@ namespace {
 /// A bucket with versions, which an administrator uses while the clocks agree.
 struct Versioned : PaperBucket {
   Versioned() {
-    asker = {
-        .sender = {"root", {{Role::admin, ""}}}, .confirmed_ms = UINT64_MAX, .may_upgrade = true};
+    asker = {.sender = {"root", {{Role::admin, ""}}},
+             .confirmed_ms = UINT64_MAX,
+             .known = Known::format_2};
   }
 
   void enable() { REQUIRE((*this)(SetVersioning{}).has_value()); }
@@ -251,6 +252,36 @@ TEST_CASE_FIXTURE(Versioned,
         Fault::bucket_full);
 }
 
+TEST_CASE_FIXTURE(Versioned, "earlier releases see no checksum for which they lack a name") {
+  const auto commit = [this](const std::string& name, Algorithm algorithm) {
+    const Object object{.stamp = {.bytes = 1},
+                        .upload = open(1),
+                        .checksum = {.algorithm = algorithm, .digest = "digest"}};
+    REQUIRE((*this)(Commit{.name = name, .object = object}).has_value());
+  };
+  const auto old_release_sees = [this](const std::string& name) {
+    CHECK((*this)(Read{.name = name}).value().object.checksum.digest == "digest");
+    Algorithm out{};
+    stored.round([&](Draft& draft) {
+      out = decoded<Object>(draft.get("o" + name).value().value).value().checksum.algorithm;
+    });
+    return out;
+  };
+  commit("beside 0.4.0", Algorithm::sha512);
+  CHECK(old_release_sees("beside 0.4.0") == Algorithm::sha512);
+  asker->known = Known::hidden_checksums;
+  commit("plain", Algorithm::sha512);
+  enable();
+  commit("version", Algorithm::xxhash128);
+  commit("named", Algorithm::sha256);
+  CHECK(old_release_sees("plain") == Algorithm::none);
+  CHECK(old_release_sees("version") == Algorithm::none);
+  CHECK(old_release_sees("named") == Algorithm::sha256);
+  asker->known = Known::format_2;
+  REQUIRE((*this)(Amend{.name = "version", .visibility = Visibility::hidden}).has_value());
+  CHECK(old_release_sees("version") == Algorithm::none);
+}
+
 TEST_CASE_FIXTURE(Versioned, "an index of format 1 keeps its bytes, and opens nothing") {
   // A head and an object as the last release has stored them. The bucket was public when the object
   // got the ACL public-read.
@@ -264,9 +295,9 @@ TEST_CASE_FIXTURE(Versioned, "an index of format 1 keeps its bytes, and opens no
   });
   put("b", 1);
   CHECK((*this)(ReadBucket{}).value().first.format == first_index_format);
-  asker->may_upgrade = false;
+  asker->known = Known::format_1;
   CHECK((*this)(SetVersioning{}).error().fault == Fault::not_implemented);
-  asker->may_upgrade = true;
+  asker->known = Known::format_2;
   enable();
   CHECK(!(*this)(ReadBucket{}).value().first.exposure().is_public());
   CHECK(!(*this)(Amend{.name = "b", .visibility = Visibility::shown}));

@@ -27,7 +27,8 @@ Outcome<Done> serve(Index& index, const CreateBucket& call) {
   if (buckets >= limits::s3_buckets && !catalog.has(Kind::entry, call.bucket)) {
     return refusal(Fault::too_many_buckets);
   }
-  if (call.needs_format_2() && index.asker() && !index.asker()->may_upgrade) return needs_upgrade();
+  if (call.needs_format_2() && index.asker() && !index.asker()->may_upgrade())
+    return needs_upgrade();
   Head& head = index.head();
   head = {.format = call.needs_format_2() ? index_format : first_index_format,
           .is_open = true,
@@ -35,7 +36,7 @@ Outcome<Done> serve(Index& index, const CreateBucket& call) {
           .created_ms = index.now_ms(),
           .sizes = head.sizes,
           .features = {.is_writable = call.is_writable,
-                       .may_publish = index.asker() && index.asker()->may_upgrade}};
+                       .may_publish = index.asker() && index.asker()->may_upgrade()}};
   if (call.has_locking) {
     head.features.versioning = Versioning::enabled;
     head.features.locking.emplace();

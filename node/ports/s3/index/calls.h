@@ -32,6 +32,9 @@ struct Traits {
   static constexpr Reach reach = R;
 };
 
+/// What all members know. Each value includes those before it. Earlier releases read it as a flag.
+enum class Known : std::uint8_t { format_1, format_2, hidden_checksums };
+
 /// What a call says about the request for which it is made. The index decides on the rights, so a
 /// new policy holds at all nodes at once.
 struct Asker {
@@ -40,13 +43,14 @@ struct Asker {
   std::string name = {};  ///< see Wish::name
   /// The time, if the clocks of the cluster confirm it, or else 0. No retention ends before it.
   std::uint64_t confirmed_ms = 0;
-  bool may_upgrade = false;  ///< true if all members know format 2
+  Known known = Known::format_1;
 
+  [[nodiscard]] bool may_upgrade() const { return known >= Known::format_2; }
   [[nodiscard]] bool is_granted() const {
     return action == Action::none || decide(sender, {action, name}, {}).has_value();
   }
   static auto fields(auto& self) {
-    return std::tie(self.sender, self.action, self.name, self.confirmed_ms, self.may_upgrade);
+    return std::tie(self.sender, self.action, self.name, self.confirmed_ms, self.known);
   }
 };
 

@@ -10,6 +10,23 @@ Index::Index(registers::Draft& draft)
       head_(head_before_),
       writes_before_(draft.writes()) {}
 
+void Index::put(Kind kind, BytesView name, const Object& object) {
+  const bool may_hide = hides_checksums_ || (asker_ && asker_->known >= Known::hidden_checksums);
+  if (!may_hide || object.checksum.algorithm < Algorithm::sha512)
+    return put<Object>(kind, name, object);
+  ObjectAndChecksum both{.object = object};
+  both.checksum = std::exchange(both.object.checksum, {});
+  put(kind, name, both);
+}
+
+Object Index::join(ObjectAndChecksum both) {
+  if (both.checksum.algorithm != Algorithm::none) {
+    hides_checksums_ = true;
+    both.object.checksum = std::move(both.checksum);
+  }
+  return std::move(both.object);
+}
+
 std::optional<Index::Row> Index::at(Kind kind, std::size_t position) {
   if (position >= draft_.size()) return std::nullopt;
   const RegisterEntry entry = draft_.at(position);
@@ -27,7 +44,7 @@ Result<void> Index::finish() {
 }
 
 Outcome<void> Index::upgrade() {
-  if (head().format < index_format && asker_ && !asker_->may_upgrade) return needs_upgrade();
+  if (head().format < index_format && asker_ && !asker_->may_upgrade()) return needs_upgrade();
   head().format = std::max(head().format, index_format);
   return {};
 }

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -62,6 +63,7 @@ class Index {
   void put(Kind kind, BytesView name, const T& value) {
     draft_.put(sort_key(kind, name), encoded(value), 0);
   }
+  void put(Kind kind, BytesView name, const Object& object);
   [[nodiscard]] bool has(Kind kind, BytesView name) {
     return draft_.get(sort_key(kind, name)).has_value();
   }
@@ -82,6 +84,10 @@ class Index {
   /// If the value is malformed, the call fails in the end, and its writes are undone.
   template <class T>
   [[nodiscard]] T decode(BytesView value) {
+    if constexpr (std::is_same_v<T, Object>) {
+      // This fails for an object with later fields, but without a checksum behind them.
+      if (auto both = decoded<ObjectAndChecksum>(value)) return join(*std::move(both));
+    }
     auto out = decoded<T>(value);
     if (!out) is_damaged_ = true;
     return out ? *std::move(out) : T{};
@@ -124,8 +130,11 @@ class Index {
   [[nodiscard]] registers::Draft& draft() { return draft_; }
 
  private:
+  [[nodiscard]] Object join(ObjectAndChecksum both);
+
   registers::Draft& draft_;
   bool is_damaged_ = false;
+  bool hides_checksums_ = false;  // set if this call has read a hidden one, which must stay hidden
   std::optional<Head> head_before_;
   std::optional<Head> head_;
   std::uint64_t writes_before_;

@@ -76,7 +76,8 @@ Outcome<Visibility> admit_visibility(Index& index, BytesView name, Visibility vi
   if (index.head().is_public && (allowed || lacks_only_grant(allowed.error()))) return visibility;
   if (!allowed) return std::unexpected(allowed.error());
   const auto& asker = index.asker();
-  if (!asker || (index.head().format < index_format && !asker->may_upgrade)) return needs_upgrade();
+  if (!asker || (index.head().format < index_format && !asker->may_upgrade()))
+    return needs_upgrade();
   if (!index.head().features.may_publish) {
     return refusal(
         Fault::not_implemented,

@@ -102,6 +102,17 @@ struct Object {
   static auto later(auto& self) { return std::tie(self.version); }
 };
 
+/// An Object as it is stored if its checksum is SHA-512 or xxHash. Release 0.3.0 would answer with
+/// a header that has no name for such a checksum. So the object has none, and the checksum follows
+/// behind it, where earlier releases do not read.
+struct ObjectAndChecksum {
+  Object object = {};
+  Checksum checksum = {};
+
+  static auto fields(auto& self) { return std::tie(self.object); }
+  static auto later(auto& self) { return std::tie(self.checksum); }
+};
+
 struct Part {
   std::uint32_t number = 0;
   Stamp stamp = {};

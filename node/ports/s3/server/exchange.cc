@@ -7,8 +7,6 @@
 #include "base/limits/s3_limits.h"
 #include "base/text/name_rules.h"
 #include "base/utf8.h"
-#include "base/wire/feature_bits.h"
-#include "node/common/features.h"
 #include "node/ports/s3/documents/cors.h"
 #include "node/ports/s3/documents/encryption.h"
 #include "node/ports/s3/formats/console_urls.h"
@@ -208,12 +206,10 @@ void Exchange::authorize() {
 }
 
 Asker Exchange::asker_for(std::string_view bucket, Action action, std::string_view name) const {
-  const RingView& view = context_.opener.view();
-  Asker out{
-      .sender = caller_.sender_for(bucket),
-      .action = action,
-      .name = Bytes(name),
-      .may_upgrade = all_members_know(view.epoch->members(), view, wire::file_versions_feature)};
+  Asker out{.sender = caller_.sender_for(bucket),
+            .action = action,
+            .name = Bytes(name),
+            .known = known_by_members(context_.opener.view())};
   out.sender.facts = facts_in(request_, form_, action, connection_.is_encrypted());
   return out;
 }

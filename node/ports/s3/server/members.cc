@@ -54,6 +54,14 @@ Outcome<void> check_is_upgraded(const RingView& view, const std::string& what) {
                      "; start and upgrade all nodes, and remove cluster.hold_upgrade");
 }
 
+Known known_by_members(const RingView& view) {
+  const auto all_know = [&view](std::uint64_t feature) {
+    return all_members_know(view.epoch->members(), view, feature);
+  };
+  if (all_know(wire::hidden_checksums_feature)) return Known::hidden_checksums;
+  return all_know(wire::file_versions_feature) ? Known::format_2 : Known::format_1;
+}
+
 Outcome<void> fit_checksum(const RingView& view, BodyTerms& terms) {
   auto fine = check_algorithm(view, terms.algorithm);
   if (fine || terms.checksum || !terms.trailer.empty()) return fine;

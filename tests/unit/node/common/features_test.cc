@@ -60,8 +60,8 @@ TEST_CASE("one member that holds the upgrade keeps later features from the clust
   const auto may_use = [&](std::uint64_t bit) { return check_may_use(view, bit).has_value(); };
   CHECK(may_use(wire::merging_feature));
   view.peers.back().meta.features = wire::announced_features("0.4.0");
-  CHECK(wire::held_release(view.peers.back().meta.features) != nullptr);
   CHECK(may_use(wire::file_checksums_feature));
+  CHECK(!may_use(wire::hidden_checksums_feature));
   view.peers.back().meta.features = wire::announced_features("0.3.0");
   CHECK(may_use(wire::file_versions_feature));
   CHECK(!may_use(wire::rate_limits_feature));
