@@ -47,6 +47,7 @@ encryption:
 # Any settings of docs/reference/configuration.md. They replace those of the chart. For example:
 #   log: {format: json}
 #   bucket: {locks: {kind: linearizable}}
+#   redis: {sentinel_listen: "0.0.0.0:26379"}     # the services and the network policy follow such ports
 settings: {}
 
 persistence:

@@ -32,6 +32,21 @@ class Values(unittest.TestCase):
         self.assertNotIn("autopilot_join", run(command)[1])
         self.assertIn("autopilot_join=true", run([*command, "--set=autopilot.join=true"])[1])
 
+    def test_the_policy_and_the_services_follow_the_ports_of_the_settings(self):
+        def ports(template, *settings):
+            text = output("helm", "template", CHART, "--set=image.repository=coterie,insecure=true",
+                          *(f"--set=settings.{each}" for each in settings),
+                          f"--show-only=templates/{template}.yaml")
+            return set(map(int, re.findall(r"[pP]ort: (\d+)", text)))
+
+        self.assertEqual(ports("network-policy"), {6379, 9000, 8098, 7400, 7403})
+        settings = ("redis.sentinel_listen=0.0.0.0:26379", r"redis\.replica_listen=[::]:6380",
+                    "http.listen=0.0.0.0:8080", "listen.peer=0.0.0.0:7501")
+        public = {6379, 26379, 6380, 9000, 8080, 7400, 7403}
+        self.assertEqual(ports("network-policy", *settings), public)
+        self.assertEqual(ports("statefulset", *settings), public | {7501, 7402})
+        self.assertLess({26379, 6380, 8098}, ports("services", *settings))
+
     def test_mistakes_are_refused(self):
         for values, words in (("image.repository=", "set image.repository"),
                               ("insecure=false", "set tls.secretName"),

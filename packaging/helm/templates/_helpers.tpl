@@ -79,3 +79,20 @@ for pod in {{ join " " . }}; do {{ $kubectl }} wait --for=condition=Ready --time
 {{- end }}
 {{- end }}
 {{- end }}
+
+{{/* Returns the number of each port of a pod, by its name. The settings may move ports, and open two more. */}}
+{{- define "coterie.ports" -}}
+{{- $ports := dict "redis" 6379 "s3" 9000 "http" 8098 "client" 7400 "peer" 7401 "gossip" 7402 "admin" 7403 }}
+{{- $names := dict "redis.listen" "redis" "redis.sentinel_listen" "sentinel" "redis.replica_listen" "replica" "s3.listen" "s3" "http.listen" "http" }}
+{{- range list "client" "peer" "gossip" "admin" }}
+{{- $_ := set (set $names (print "listen." .) .) (print "doors." .) . }}
+{{- end }}
+{{- range include "coterie.arguments" (list "" .Values.settings) | fromYamlArray }}
+{{- $setting := trimPrefix "--set=" . | splitn "=" 2 }}
+{{- $port := regexFind ":[0-9]+$" $setting._1 | trimPrefix ":" }}
+{{- if and $port (hasKey $names $setting._0) }}
+{{- $_ := set $ports (get $names $setting._0) (int $port) }}
+{{- end }}
+{{- end }}
+{{- toJson $ports }}
+{{- end }}

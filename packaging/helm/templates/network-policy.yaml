@@ -9,7 +9,10 @@ spec:
     matchLabels: {{ include "coterie.selector" . }}
   policyTypes: [Ingress]
   ingress:
-    - ports: [{port: 6379}, {port: 9000}, {port: 8098}, {port: 7400}, {port: 7403}]
+    - ports:
+        {{- range omit (include "coterie.ports" . | fromJson) "peer" "gossip" }}
+        - {port: {{ . }}}
+        {{- end }}
     - from:
         - podSelector:
             matchLabels: {{ include "coterie.selector" . }}

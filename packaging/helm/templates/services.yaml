@@ -1,3 +1,4 @@
+{{- $ports := include "coterie.ports" . | fromJson -}}
 # Clients use this service. It leads only to ready pods.
 apiVersion: v1
 kind: Service
@@ -15,6 +16,9 @@ spec:
     {{- if eq .Values.service.type "ClusterIP" }}
     - {name: client, port: 7400, targetPort: client}
     - {name: admin, port: 7403, targetPort: admin}
+    {{- range $port, $number := pick $ports "sentinel" "replica" }}
+    - {name: {{ $port }}, port: {{ $number }}, targetPort: {{ $port }}}
+    {{- end }}
     {{- end }}
 ---
 # This service gives each pod its name. The nodes must find each other before they are ready.
@@ -28,8 +32,11 @@ spec:
   publishNotReadyAddresses: true
   selector: {{ include "coterie.selector" . }}
   ports:
-    - {name: redis, port: 6379, targetPort: redis}
-    - {name: client, port: 7400, targetPort: client}
-    - {name: peer, port: 7401, targetPort: peer}
-    - {name: gossip, port: 7402, targetPort: gossip}
-    - {name: admin, port: 7403, targetPort: admin}
+    - {name: redis, port: {{ $ports.redis }}, targetPort: redis}
+    - {name: client, port: {{ $ports.client }}, targetPort: client}
+    - {name: peer, port: {{ $ports.peer }}, targetPort: peer}
+    - {name: gossip, port: {{ $ports.gossip }}, targetPort: gossip}
+    - {name: admin, port: {{ $ports.admin }}, targetPort: admin}
+    {{- range $port, $number := pick $ports "sentinel" "replica" }}
+    - {name: {{ $port }}, port: {{ $number }}, targetPort: {{ $port }}}
+    {{- end }}

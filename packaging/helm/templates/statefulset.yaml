@@ -3,6 +3,7 @@
 {{- $selector := include "coterie.selector" . }}
 {{- $nodes := include "coterie.nodes" . | int }}
 {{- $tls := .Values.tls }}
+{{- $ports := include "coterie.ports" . | fromJson }}
 {{- if not (or $tls.secretName .Values.insecure) }}
 {{- fail "set tls.secretName (see docs/guides/containers.md), or insecure=true if you trust the network" }}
 {{- end }}
@@ -46,7 +47,7 @@
 {{- end }}
 {{- $members := list }}
 {{- range until (int .Values.initialNodes) }}
-{{- $members = append $members (printf "%s-%d.%s:7402" $name . $domain) }}
+{{- $members = append $members (printf "%s-%d.%s:%v" $name . $domain $ports.gossip) }}
 {{- end }}
 {{- $service := printf "%s.%s" $name .Release.Namespace }}
 {{- $scheme := empty $tls.secretName | ternary "HTTP" "HTTPS" }}
@@ -144,22 +145,25 @@ spec:
               valueFrom:
                 fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}
             # The tools use the following in `kubectl exec`.
-            - {name: COTERIE_ADMIN, value: "$(POD).{{ $domain }}:7403"}
-            - {name: COTERIE_SEEDS, value: "$(POD).{{ $domain }}:7400"}
+            - {name: COTERIE_ADMIN, value: "$(POD).{{ $domain }}:{{ $ports.admin }}"}
+            - {name: COTERIE_SEEDS, value: "$(POD).{{ $domain }}:{{ $ports.client }}"}
             - {name: COTERIE_USER, value: {{ dig "first_start" "admin_user" "root" .Values.settings | quote }}}
             - {name: COTERIE_PASSWORD_FILE, value: /secrets/credentials/admin-password}
             {{- if $secrets.tls }}
             - {name: COTERIE_TLS_AUTHORITY, value: /secrets/tls/ca.crt}
             {{- end }}
           ports:
-            - {name: redis, containerPort: 6379}
-            - {name: s3, containerPort: 9000}
-            - {name: http, containerPort: 8098}
-            - {name: client, containerPort: 7400}
-            - {name: peer, containerPort: 7401}
-            - {name: gossip, containerPort: 7402}
-            - {name: gossip-udp, containerPort: 7402, protocol: UDP}
-            - {name: admin, containerPort: 7403}
+            - {name: redis, containerPort: {{ $ports.redis }}}
+            - {name: s3, containerPort: {{ $ports.s3 }}}
+            - {name: http, containerPort: {{ $ports.http }}}
+            - {name: client, containerPort: {{ $ports.client }}}
+            - {name: peer, containerPort: {{ $ports.peer }}}
+            - {name: gossip, containerPort: {{ $ports.gossip }}}
+            - {name: gossip-udp, containerPort: {{ $ports.gossip }}, protocol: UDP}
+            - {name: admin, containerPort: {{ $ports.admin }}}
+            {{- range $port, $number := pick $ports "sentinel" "replica" }}
+            - {name: {{ $port }}, containerPort: {{ $number }}}
+            {{- end }}
           startupProbe:
             httpGet: {path: /livez, port: admin, scheme: {{ $scheme }}}
             periodSeconds: 2
