@@ -1,6 +1,7 @@
 """Types the commands and runs the programs of the guides. They use the usual ports, so the test has
 a network namespace of its own."""
 
+import inspect
 import os
 import pathlib
 import re
@@ -8,7 +9,7 @@ import sys
 import tempfile
 import unittest
 
-from local_nodes import SOURCE
+from local_nodes import SOURCE, coterie
 
 import namespaces
 from cluster import BUILD, run
@@ -21,6 +22,15 @@ def blocks(page, language):
 def commands_in(block):
     """Returns each command of a console block, with the output that follows it."""
     return re.findall(r"^\$ (.*)\n((?:[^$].*\n)*)", block, re.M)
+
+
+class Names(unittest.TestCase):
+    def test_the_guide_names_only_arguments_that_find_has(self):
+        page = (SOURCE / "docs/guides/python.md").read_text()
+        paragraph = page.partition("## Queries")[2].partition("```")[0]
+        named = set(re.findall(r"`(\w+)`", paragraph))
+        self.assertIn("prefix", named)
+        self.assertEqual(named - set(inspect.signature(coterie.AsyncBucket.find).parameters), set())
 
 
 class Guides(unittest.TestCase):
