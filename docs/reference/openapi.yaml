@@ -8,6 +8,7 @@ info:
     - **Bytes.** In JSON, a key or a value is a string if it is UTF-8, and `{"base64": "..."}` otherwise. Requests may use either form.
     - **64-bit numbers** are decimal strings in answers. Requests may also use JSON integers.
     - **Unknown** parameters and fields of a request are errors. Answers may get further fields, which clients must ignore.
+    - **Conditions** in headers apply to one key. Other writes refuse `If-Match`, `If-None-Match` and `Coterie-Context`.
     - **JSON bodies** may have any `Content-Type`.
     - **Retries.** Repeat a request if its error is `retryable`. If a connection breaks after a write was sent, the write may have been executed.
   license: {name: see LICENSE, url: ../../LICENSE}
@@ -18,7 +19,7 @@ security: [{}, {password: []}, {certificate: []}]
 paths:
   /v1/buckets/{bucket}/keys/{key}:
     parameters:
-      - $ref: "#/components/parameters/bucket"
+      - $ref: "#/components/parameters/bucket_name"
       - name: key
         in: path
         required: true
@@ -94,6 +95,7 @@ paths:
             Coterie-Context: {schema: {$ref: "#/components/schemas/Context"}}
             Coterie-Weak: {$ref: "#/components/headers/Weak"}
             Coterie-Stand-Ins: {$ref: "#/components/headers/StandIns"}
+            ETag: {$ref: "#/components/headers/ETag"}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Failure"}}
         "412":
@@ -112,7 +114,7 @@ paths:
       operationId: put
       summary: Writes the body as the value, whatever its content type is.
       parameters:
-        - $ref: "#/components/parameters/context"
+        - $ref: "#/components/parameters/write_context"
         - $ref: "#/components/parameters/if_match"
         - $ref: "#/components/parameters/if_none_match"
         - $ref: "#/components/parameters/w"
@@ -121,7 +123,7 @@ paths:
         - name: Coterie-Expires-Ms
           in: header
           description: The value expires at this time, in milliseconds since 1970. It counts instead of `ttl_ms`.
-          schema: {type: integer, minimum: 1}
+          schema: {type: integer, format: int64, minimum: 1}
       requestBody:
         content:
           application/octet-stream: {schema: {type: string, format: binary}}
@@ -132,8 +134,9 @@ paths:
       operationId: delete
       summary: Deletes a key. It also succeeds if the key has no value.
       parameters:
-        - $ref: "#/components/parameters/context"
+        - $ref: "#/components/parameters/write_context"
         - $ref: "#/components/parameters/if_match"
+        - $ref: "#/components/parameters/if_none_match"
         - $ref: "#/components/parameters/w"
         - $ref: "#/components/parameters/durability"
       responses:
@@ -170,7 +173,7 @@ paths:
 
   /v1/buckets/{bucket}/keys:
     parameters:
-      - $ref: "#/components/parameters/bucket"
+      - $ref: "#/components/parameters/bucket_name"
       - $ref: "#/components/parameters/key_encoding"
       - $ref: "#/components/parameters/r"
       - $ref: "#/components/parameters/sloppy"
@@ -188,7 +191,7 @@ paths:
         - name: partition
           in: query
           description: Reads only this partition of the bucket, so that several readers can share the work.
-          schema: {type: integer, minimum: 0}
+          schema: {type: integer, format: int32, minimum: 0}
         - $ref: "#/components/parameters/limit"
         - $ref: "#/components/parameters/cursor"
       responses:
@@ -234,7 +237,7 @@ paths:
       operationId: indexes
       summary: Lists the indexes of a bucket. `cluster-admin index` creates and drops them, and shows their progress.
       parameters:
-        - $ref: "#/components/parameters/bucket"
+        - $ref: "#/components/parameters/bucket_name"
       responses:
         "200":
           description: The definitions of the indexes.
@@ -253,7 +256,7 @@ paths:
       It needs the right to read the whole bucket, also with `key`.
       While the index is being built, the answer is 503 with `Retry-After`.
     parameters:
-      - $ref: "#/components/parameters/bucket"
+      - $ref: "#/components/parameters/bucket_name"
       - $ref: "#/components/parameters/session"
       - {name: index, in: path, required: true, description: The name of the index., schema: {type: string, minLength: 1}}
       - {name: key, in: query, description: Only the records of this partition key match., schema: {type: string, minLength: 1}}
@@ -302,7 +305,7 @@ paths:
         They fail as `retryable`, so that the client can repeat them in their order.
         A malformed request also fails alone. The whole batch fails only if the body is no list of requests, or is too large.
       parameters:
-        - $ref: "#/components/parameters/bucket"
+        - $ref: "#/components/parameters/bucket_name"
         - $ref: "#/components/parameters/session"
         - $ref: "#/components/parameters/r"
         - $ref: "#/components/parameters/w"
@@ -338,7 +341,7 @@ paths:
       operationId: transact
       summary: Reads and changes records of a linearizable bucket atomically. All conditions are checked before the first action.
       parameters:
-        - $ref: "#/components/parameters/bucket"
+        - $ref: "#/components/parameters/bucket_name"
       requestBody:
         required: true
         content:
@@ -355,7 +358,7 @@ paths:
 
   /v1/buckets/{bucket}/feed:
     parameters:
-      - $ref: "#/components/parameters/bucket"
+      - $ref: "#/components/parameters/bucket_name"
       - {name: from_now, in: query, description: "Without a cursor, leaves out the present records.", schema: {type: boolean, default: false}}
       - {name: follow, in: query, description: "If false, the stream ends with the first page that has caught up.", schema: {type: boolean, default: true}}
       - $ref: "#/components/parameters/part"
@@ -387,7 +390,7 @@ paths:
   /v1/buckets/{bucket}/readers/{reader}:
     description: The cursor that the cluster keeps for a named reader of the feed. `cluster-admin status` shows the lag of such readers.
     parameters:
-      - $ref: "#/components/parameters/bucket"
+      - $ref: "#/components/parameters/bucket_name"
       - {name: reader, in: path, required: true, schema: {type: string, minLength: 1}}
       - $ref: "#/components/parameters/part"
       - $ref: "#/components/parameters/parts"
@@ -428,7 +431,7 @@ paths:
       operationId: bucket
       summary: Describes a bucket. `cluster-admin bucket` creates and changes buckets.
       parameters:
-        - $ref: "#/components/parameters/bucket"
+        - $ref: "#/components/parameters/bucket_name"
       responses:
         "200":
           description: The bucket.
@@ -465,7 +468,7 @@ paths:
                 type: object
                 required: [partitions, nodes]
                 properties:
-                  partitions: {type: integer}
+                  partitions: {type: integer, format: int32}
                   nodes: {type: array, items: {$ref: "#/components/schemas/Node"}}
         default: {$ref: "#/components/responses/Failure"}
 
@@ -493,7 +496,7 @@ components:
     certificate: {type: mutualTLS}
 
   parameters:
-    bucket: {name: bucket, in: path, required: true, schema: {type: string}}
+    bucket_name: {name: bucket, in: path, required: true, schema: {type: string}}
     key_encoding:
       name: key_encoding
       in: query
@@ -514,11 +517,11 @@ components:
       in: query
       description: With `keys`, the answer is a KeyPage. With `count`, it is a CountPage, and `limit` has no effect.
       schema: {enum: [keys, count]}
-    limit: {name: limit, in: query, description: The most records of a page., schema: {type: integer, minimum: 1, maximum: 1000, default: 1000}}
+    limit: {name: limit, in: query, description: The most records of a page., schema: {type: integer, format: int32, minimum: 1, maximum: 1000, default: 1000}}
     cursor: {name: cursor, in: query, description: The cursor of the page before. Keep the other parameters., schema: {type: string}}
-    part: {name: part, in: query, description: "Which of the `parts` readers this is, from 1.", schema: {type: integer, minimum: 1, default: 1}}
-    parts: {name: parts, in: query, description: How many readers share the bucket., schema: {type: integer, minimum: 1, default: 1}}
-    context:
+    part: {name: part, in: query, description: "Which of the `parts` readers this is, from 1.", schema: {type: integer, format: int32, minimum: 1, default: 1}}
+    parts: {name: parts, in: query, description: How many readers share the bucket., schema: {type: integer, format: int32, minimum: 1, default: 1}}
+    write_context:
       name: Coterie-Context
       in: header
       description: |
@@ -537,17 +540,17 @@ components:
     if_match:
       name: If-Match
       in: header
-      description: In a linearizable bucket, the record must have this ETag. With `*`, it must exist.
+      description: In a linearizable bucket, the record must have one of these ETags. With `*`, it must exist.
       schema: {type: string}
     if_none_match:
       name: If-None-Match
       in: header
-      description: In a linearizable bucket, the record must not exist.
-      schema: {const: "*"}
+      description: In a linearizable bucket, the record must have none of these ETags. With `*`, it must not exist.
+      schema: {type: string}
 
   headers:
     Context: {required: true, schema: {$ref: "#/components/schemas/Context"}}
-    ETag: {description: "In a linearizable bucket, the record's revision in quotes.", schema: {type: string, pattern: '^"[0-9]+"$'}}
+    ETag: {description: "In a linearizable bucket, the record's revision in quotes. An absent record has the revision 0.", schema: {type: string, pattern: '^"[0-9]+"$'}}
     Session: {description: The next token; present if the request had one., schema: {type: string, pattern: "^[A-Za-z0-9._-]+$", maxLength: 3000}}
     Weak: {description: Present if fewer owners took part than the bucket asks for., schema: {const: "true"}}
     Warning: {description: "Present in a linearizable Redis database, whose keys this port does not serve. A text for people.", schema: {type: string}}
@@ -635,13 +638,13 @@ components:
             base64: {type: string}
     Int64: {type: string, pattern: "^-?[0-9]+$"}
     Int64Input:
-      oneOf: [{$ref: "#/components/schemas/Int64"}, {type: integer}]
+      oneOf: [{$ref: "#/components/schemas/Int64"}, {type: integer, format: int64}]
     Context: {type: string, pattern: "^[A-Za-z0-9+/_=-]+$", description: Opaque and never empty. It is valid only for its key.}
     Quorum:
       description: A number of owners, or a word. `local` is a majority in the site of the node that gets the request.
-      oneOf: [{type: integer, minimum: 1}, {enum: [quorum, all, local, each]}]
-    TimeToLive: {type: integer, minimum: 1, description: "In milliseconds. Without it, the bucket's default applies."}
-    Expiry: {type: integer, description: Milliseconds since 1970. Absent if the value never expires.}
+      oneOf: [{type: integer, format: int32, minimum: 1}, {enum: [quorum, all, local, each]}]
+    TimeToLive: {type: integer, format: int64, minimum: 1, description: "In milliseconds. Without it, the bucket's default applies."}
+    Expiry: {type: integer, format: int64, description: Milliseconds since 1970. Absent if the value never expires.}
 
     Failure:
       type: object
@@ -656,7 +659,7 @@ components:
         message: {type: string}
         executed: {enum: ["no", unknown], description: "With `unknown`, the write may have been executed, or may still be."}
         retryable: {type: boolean, description: "True if it is safe to repeat the request, and it may succeed later or at another node."}
-        retry_after_ms: {type: integer, description: How long to wait before the request is repeated.}
+        retry_after_ms: {type: integer, format: int64, description: How long to wait before the request is repeated.}
         reason: {type: string, description: "`rate_limited` if the bucket is above its rate limit, and `bad_session` if the client must begin a new session. Further reasons may be added."}
 
     Record:
@@ -669,7 +672,7 @@ components:
         values: {type: array, description: "None if the key is absent, and several if it has siblings.", items: {$ref: "#/components/schemas/Value"}}
         revision: {description: In a linearizable bucket. An absent record has "0"., $ref: "#/components/schemas/Int64"}
         weak: {const: true, description: Fewer owners answered than the bucket asks for.}
-        stand_ins: {type: integer, description: How many other nodes answered for owners. Absent if none did.}
+        stand_ins: {type: integer, format: int32, description: How many other nodes answered for owners. Absent if none did.}
     Value:
       oneOf:
         - $ref: "#/components/schemas/Text"
@@ -744,13 +747,13 @@ components:
       type: object
       required: [count, cursor]
       properties:
-        count: {type: integer, description: The records of this page. Add up the counts of all pages.}
+        count: {type: integer, format: int64, description: The records of this page. Add up the counts of all pages.}
         cursor: {type: [string, "null"], description: Null on the last page.}
     Deleted:
       type: object
       required: [deleted, done]
       properties:
-        deleted: {type: integer, description: How many records this request has deleted.}
+        deleted: {type: integer, format: int64, description: How many records this request has deleted.}
         done: {type: boolean}
         next:
           description: Present unless it is `done`. All records below this sort key are deleted. Pass it as `from`, unless it is empty.
@@ -776,7 +779,7 @@ components:
         prefix: {$ref: "#/components/schemas/Bytes"}
     QueryValue:
       description: It matches only values of its own type. Integers of 64 bits stay exact.
-      oneOf: [{$ref: "#/components/schemas/Bytes"}, {type: number}, {type: boolean}]
+      anyOf: [{$ref: "#/components/schemas/Bytes"}, {type: integer, format: int64}, {type: number, format: double}, {type: boolean}]
 
     Operations: {type: array, minItems: 1, items: {$ref: "#/components/schemas/Operation"}}
     Operation:
@@ -829,7 +832,7 @@ components:
           additionalProperties: false
           properties:
             op: {enum: [expire_in, expire_at]}
-            ms: {type: integer, minimum: 0, description: "Milliseconds from now, or since 1970."}
+            ms: {type: integer, format: int64, minimum: 0, description: "Milliseconds from now, or since 1970."}
     Changed:
       type: object
       required: [results]
@@ -845,7 +848,7 @@ components:
               value: {description: "For `read`, if the key has a value.", $ref: "#/components/schemas/Value"}
         version: {description: "Stands for this change in `Coterie-At-Least`.", $ref: "#/components/schemas/Context"}
         weak: {const: true}
-        stand_ins: {type: integer}
+        stand_ins: {type: integer, format: int32}
 
     BatchRequest:
       type: object
@@ -875,10 +878,10 @@ components:
       required: [context, siblings]
       properties:
         context: {$ref: "#/components/schemas/Context"}
-        siblings: {type: integer}
+        siblings: {type: integer, format: int32}
         revision: {$ref: "#/components/schemas/Int64"}
         weak: {const: true}
-        stand_ins: {type: integer}
+        stand_ins: {type: integer, format: int32}
 
     Transaction:
       type: object
@@ -889,7 +892,7 @@ components:
         after_revision:
           description: Waits until the partition key's revision is greater than this, or for `wait_ms`, and then reads. All steps must read, and have the same `key`.
           $ref: "#/components/schemas/Int64Input"
-        wait_ms: {type: integer, minimum: 0, maximum: 60000, description: The default is 5000.}
+        wait_ms: {type: integer, format: int64, minimum: 0, maximum: 60000, description: The default is 5000.}
     Step:
       type: object
       required: [op, key]
@@ -902,7 +905,7 @@ components:
         sort_key: {$ref: "#/components/schemas/Bytes"}
         value: {description: "`put` and `append` need it.", $ref: "#/components/schemas/Bytes"}
         amount: {description: "`add` needs it.", $ref: "#/components/schemas/Int64Input"}
-        ttl_ms: {type: integer, minimum: 0, description: "For `put`, 0 or none means the bucket's default. `expire` needs it, and 0 means never."}
+        ttl_ms: {type: integer, format: int64, minimum: 0, description: "For `put`, 0 or none means the bucket's default. `expire` needs it, and 0 means never."}
         if:
           type: object
           description: Exactly one condition.
@@ -918,7 +921,7 @@ components:
       required: [applied, records]
       properties:
         applied: {type: boolean}
-        failed: {type: integer, description: "If not applied, the index of the first step whose condition did not hold."}
+        failed: {type: integer, format: int32, description: "If not applied, the index of the first step whose condition did not hold."}
         revision: {description: "Of the partition key, if all steps have the same one and there are at most 1,000.", $ref: "#/components/schemas/Int64"}
         records:
           type: array
@@ -950,7 +953,7 @@ components:
           required: [kind, partition, key, sort_key, context, values]
           properties:
             kind: {const: record}
-            partition: {type: integer}
+            partition: {type: integer, format: int32}
             key: {$ref: "#/components/schemas/Bytes"}
             sort_key: {$ref: "#/components/schemas/Bytes"}
             context: {$ref: "#/components/schemas/Context"}
@@ -966,7 +969,7 @@ components:
           required: [kind, partition, key]
           properties:
             kind: {const: key_deleted}
-            partition: {type: integer}
+            partition: {type: integer, format: int32}
             key: {$ref: "#/components/schemas/Bytes"}
         - type: object
           description: Changes may have been missed. All present records follow, and then `complete`.
@@ -989,7 +992,7 @@ components:
         kind: {enum: [eventual, linearizable]}
         resolver: {enum: [siblings, lww, merge], description: Of an eventual bucket.}
         feed: {type: boolean}
-        redis_database: {type: integer, description: Present if Redis clients can select the bucket.}
+        redis_database: {type: integer, format: int32, description: Present if Redis clients can select the bucket.}
     Node:
       type: object
       required: [id, self, state, site, address]

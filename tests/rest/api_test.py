@@ -167,7 +167,8 @@ class Api(WithCluster):
         self.assertEqual(self.http.get("ordered", self.key).headers["ETag"], second.headers["ETag"])
         self.gives("condition_failed",
                    self.http.delete("ordered", self.key, headers={"If-Match": first}))
-        self.gives(204, self.http.delete("ordered", self.key, headers={"If-Match": "*"}))
+        for name in ("If-Match", "If-None-Match"):
+            self.gives(204, self.http.delete("ordered", self.key, headers={name: "*"}))
         self.gives("invalid_argument", self.http.put("default", self.key, "v",
                                                      headers={"If-Match": "*"}), "linearizable")
 

@@ -88,7 +88,8 @@ def check_head(operation, status, headers):
         assert name in headers or not header.get("required"), f"the header {name} is missing"
         if name in headers:
             validate(headers[name], header["schema"])
-    unnamed = [name for name in headers if name.startswith("Coterie-") and name not in named]
+    unnamed = [name for name in headers
+               if name.startswith(("Coterie-", "ETag")) and name not in named]
     assert not unnamed, f"the file lacks the headers {unnamed} for the status {status}"
     if "content" not in response:
         assert "Content-Type" not in headers

@@ -2,6 +2,7 @@
 foreach name, options : {
   'api': {'suites': ['asan', 'tsan']},
   'access': {'suites': 'asan'},
+  'conditions': {'suites': 'asan'},
   'faults': {'suites': 'asan'},
   'merging': {},
   'typescript': {'sanitize': false},

@@ -1,12 +1,37 @@
-"""Generates the types of examples/typescript, checks them, and runs the example."""
+"""Generates the types of examples/typescript, checks them, and runs the example.
+
+Also checks what other generators need of the OpenAPI file."""
 
 import os
+import re
 import shutil
 import unittest
 
-from contract import ROOT
+from contract import FILE, ROOT
 from http_cluster import HttpCluster
 from cluster import BUILD, run
+
+
+class File(unittest.TestCase):
+    def test_generators_can_use_the_openapi_file(self):
+        def integers(node, name=""):
+            if isinstance(node, list):
+                return [found for item in node for found in integers(item, name)]
+            if not isinstance(node, dict):
+                return []
+            name = node["name"] if isinstance(node.get("name"), str) else name
+            own = [(name, node.get("format"))] if node.get("type") == "integer" else []
+            return own + [found for key, item in node.items()
+                          for found in integers(item, name if key in ("schema", "oneOf") else key)]
+
+        for name, width in integers(FILE):
+            is_wide = re.search(r"ms$|Ms$|Expiry|TimeToLive|Int64|count", name)
+            self.assertIn(width, ["int64"] if is_wide else ["int32", "int64"], name)
+        # Some generators write a file for each of these names, and file systems may ignore case.
+        parts = FILE["components"]
+        names = [name.lower().replace("_", "") for name in parts["parameters"]]
+        names += map(str.lower, parts["schemas"])
+        self.assertEqual([name for name in names if names.count(name) > 1], [])
 
 
 class Example(unittest.TestCase):

@@ -33,6 +33,9 @@ inline constexpr std::size_t rest_deferred_keys = 8;
 inline constexpr std::chrono::milliseconds rest_wait_default{5000};
 inline constexpr std::chrono::milliseconds rest_wait_most{60'000};
 
+/// A write with a list of ETags reads its record, and does so again if the record has changed.
+inline constexpr int rest_condition_tries = 8;
+
 /// Another node may know a new bucket sooner. A request waits this long for its bucket, and looks
 /// at the second interval.
 inline constexpr std::chrono::milliseconds rest_bucket_patience{500};

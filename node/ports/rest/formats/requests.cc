@@ -204,6 +204,43 @@ bool names_revision(std::string_view tags, std::optional<std::uint64_t> revision
   return false;
 }
 
+/// Returns true for `*`, for a revision without its quotes, and for a list of ETags.
+bool is_tag_list(std::string_view text) {
+  if (text == "*" || whole_number(text)) return true;
+  text = trimmed(text, ", \t");
+  if (text.empty()) return false;
+  while (!text.empty()) {
+    if (text.starts_with("W/")) text.remove_prefix(2);
+    const std::size_t end = text.find('"', 1);
+    if (!text.starts_with('"') || end == std::string_view::npos) return false;
+    text = trimmed(text.substr(end + 1));
+    if (!text.empty() && !text.starts_with(',')) return false;
+    text = trimmed(text, ", \t");
+  }
+  return true;
+}
+
+Result<void> read_condition(const http::Request& request, RecordRequest& write) {
+  const std::string* match = http::find_value(request.headers, "if-match");
+  const std::string* none_match = http::find_value(request.headers, "if-none-match");
+  if (match == nullptr && none_match == nullptr) return {};
+  if (match != nullptr && !is_tag_list(*match))
+    return invalid("If-Match must be * or the ETag of a read, or a list of ETags");
+  if (none_match != nullptr && !is_tag_list(*none_match))
+    return invalid("If-None-Match must be * or a list of ETags");
+  write.condition = wire::Condition::revision;
+  if (match == nullptr && *none_match == "*") {
+    write.condition = wire::Condition::absent;
+  } else if (none_match == nullptr && *match == "*") {
+    write.condition = wire::Condition::present;
+  } else {
+    const auto only = none_match == nullptr ? whole_number(http::unquoted(*match)) : std::nullopt;
+    write.revision = only.value_or(0);
+    write.has_tag_lists = !only;
+  }
+  return {};
+}
+
 }  // namespace
 
 int status_of_read(const http::Request& request, std::optional<std::uint64_t> revision) {
@@ -225,26 +262,30 @@ Result<void> read_write_headers(const http::Request& request, RecordRequest& wri
           "Coterie-Expires-Ms is for a PUT, and must be a time in milliseconds since 1970");
     }
   }
-  int given = 0;
-  if (const std::string* text = http::find_value(request.headers, "coterie-context")) {
-    auto context = parse_context(*text);
-    if (!context) return std::unexpected(context.error());
-    write.context = *std::move(context);
-    ++given;
+  const std::string* context_text = http::find_value(request.headers, "coterie-context");
+  if (auto fine = read_condition(request, write); !fine || context_text == nullptr) return fine;
+  auto context = parse_context(*context_text);
+  if (!context) return std::unexpected(context.error());
+  write.context = *std::move(context);
+  if (write.condition == wire::Condition::none) return {};
+  return invalid("give only one of Coterie-Context, If-Match and If-None-Match");
+}
+
+bool write_may_replace(const http::Request& request, std::uint64_t revision) {
+  const auto names = [revision](std::string_view tags, bool takes_weak) {
+    return tags == "*" ? revision != 0 : names_revision(tags, revision, takes_weak);
+  };
+  const std::string* match = http::find_value(request.headers, "if-match");
+  const std::string* none_match = http::find_value(request.headers, "if-none-match");
+  return (match == nullptr || names(*match, false)) &&
+         (none_match == nullptr || !names(*none_match, true));
+}
+
+Result<void> check_no_conditions(const http::Request& request) {
+  for (const char* name : {"if-match", "if-none-match", "coterie-context"}) {
+    if (!request.has_header(name)) continue;
+    return invalid("the header " + shown(name) + " applies only to a request for one key");
   }
-  if (const std::string* text = http::find_value(request.headers, "if-match")) {
-    const auto revision = whole_number(http::unquoted(*text));
-    if (!revision && *text != "*") return invalid("If-Match must be * or the ETag of a read");
-    write.condition = revision ? wire::Condition::revision : wire::Condition::present;
-    write.revision = revision.value_or(0);
-    ++given;
-  }
-  if (const std::string* text = http::find_value(request.headers, "if-none-match")) {
-    if (*text != "*") return invalid("If-None-Match must be *");
-    write.condition = wire::Condition::absent;
-    ++given;
-  }
-  if (given > 1) return invalid("give only one of Coterie-Context, If-Match and If-None-Match");
   return {};
 }
 

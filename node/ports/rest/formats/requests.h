@@ -28,9 +28,15 @@ struct RecordRequest {
   std::uint64_t expires_ms = 0;  ///< as in wire::Put
   wire::Condition condition = wire::Condition::none;
   std::uint64_t revision = 0;  ///< of the condition
+  /// If true, a read must find the revision first, and write_may_replace() must accept it.
+  bool has_tag_lists = false;
 };
 /// Sets the context, the condition and the time of expiry of a write.
 [[nodiscard]] Result<void> read_write_headers(const http::Request& request, RecordRequest& write);
+/// Evaluates If-Match and If-None-Match for a write. An absent record has the revision 0.
+[[nodiscard]] bool write_may_replace(const http::Request& request, std::uint64_t revision);
+/// Refuses the headers with the conditions of one record, for a write that would ignore them.
+[[nodiscard]] Result<void> check_no_conditions(const http::Request& request);
 /// Returns the sort keys that a range delete selects. Refuses a request with an empty bound, or
 /// with a header such as If-Match, because its client probably wants to delete less.
 [[nodiscard]] Result<wire::SortKeyRange> range_to_delete(const http::Request& request,

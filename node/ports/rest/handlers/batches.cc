@@ -1,5 +1,6 @@
 // Many requests for single records in one HTTP request.
 
+#include <algorithm>
 #include <deque>
 #include <map>
 #include <memory>
@@ -153,8 +154,14 @@ class BatchJob final : public Job {
 
 void run_batch(Exchange& exchange) {
   auto requests = parse_batch(std::exchange(exchange.body(), {}));
-  if (exchange.accepts(requests))
-    exchange.run(std::make_unique<BatchJob>(exchange, *std::move(requests)));
+  if (!exchange.accepts(requests)) return;
+  const auto writes = [](const Result<RecordRequest>& request) {
+    return request && request->kind != RecordRequest::Kind::get;
+  };
+  if (std::ranges::any_of(*requests, writes) &&
+      !exchange.accepts(check_no_conditions(exchange.request())))
+    return;
+  exchange.run(std::make_unique<BatchJob>(exchange, *std::move(requests)));
 }
 
 }  // namespace coterie::rest

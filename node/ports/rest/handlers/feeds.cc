@@ -202,6 +202,7 @@ void get_reader(Exchange& exchange) {
 }
 
 void put_reader(Exchange& exchange) {
+  if (!exchange.accepts(check_no_conditions(exchange.request()))) return;
   const auto body = parse_cursor_body(exchange.body(), true);
   if (!exchange.accepts(body)) return;
   Bytes cursor = body->cursor.value_or("");
@@ -218,6 +219,7 @@ void put_reader(Exchange& exchange) {
 }
 
 void delete_reader(Exchange& exchange) {
+  if (!exchange.accepts(check_no_conditions(exchange.request()))) return;
   use_reader(exchange, {.kind = RecordRequest::Kind::remove});
 }
 

@@ -1,10 +1,12 @@
 // The requests for one key.
 
+#include <memory>
 #include <string>
 #include <utility>
 
 #include "base/wire/expiry.h"
 #include "node/ports/rest/exchange.h"
+#include "node/ports/rest/formats/limits.h"
 #include "node/ports/rest/formats/texts.h"
 #include "node/ports/rest/records.h"
 
@@ -79,6 +81,30 @@ void answer_change(Exchange& exchange, const RecordState& state) {
   exchange.respond(std::move(body));
 }
 
+/// The owner can compare only one revision. So this reads the record's revision, judges it by the
+/// lists of ETags, and writes on the condition that the record still has it.
+void write_if_tags_allow(Exchange& exchange, const std::shared_ptr<RecordRequest>& write,
+                         int tries) {
+  const auto on_written = [&exchange, write, tries](const Result<RecordState>& state) {
+    if (state || state.error().code != ErrorCode::condition_failed) {
+      if (exchange.accepts(state)) answer_write(exchange, *state);
+    } else if (tries > 1) {
+      write_if_tags_allow(exchange, write, tries - 1);
+    } else {
+      exchange.refuse({ErrorCode::overloaded, "the record changes too often; try again"});
+    }
+  };
+  const auto on_read = [&exchange, write, on_written](const Result<RecordState>& state) {
+    if (!exchange.accepts(state)) return;
+    write->revision = state->revision.value_or(0);
+    if (write_may_replace(exchange.request(), write->revision))
+      return records_of(exchange).write(*write, on_written);
+    exchange.refuse(
+        {ErrorCode::condition_failed, "the record is not as the request expects; read it again"});
+  };
+  records_of(exchange).read(write->key, write->sort_key, on_read);
+}
+
 void write_key(Exchange& exchange, RecordRequest::Kind kind) {
   Parameters& asked = exchange.parameters();
   const Records records = records_of(exchange);
@@ -97,6 +123,10 @@ void write_key(Exchange& exchange, RecordRequest::Kind kind) {
     const WallTime now = exchange.context().loop.clock.wall_now();
     write.ttl_ms =
         static_cast<std::uint64_t>(wire::time_to_live_until(write.expires_ms, now).count());
+  }
+  if (write.has_tag_lists) {
+    return write_if_tags_allow(exchange, std::make_shared<RecordRequest>(std::move(write)),
+                               limits::rest_condition_tries);
   }
   const bool is_change = kind == RecordRequest::Kind::change;
   if (is_change) {

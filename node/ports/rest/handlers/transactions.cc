@@ -111,6 +111,10 @@ class TransactionJob final : public Job {
 void run_transaction(Exchange& exchange) {
   const auto transaction = parse_transaction(std::exchange(exchange.body(), {}));
   if (!exchange.accepts(transaction)) return;
+  if (std::ranges::any_of(transaction->steps, &Transaction::Step::writes) &&
+      !exchange.accepts(check_no_conditions(exchange.request()))) {
+    return;
+  }
   for (const auto& step : transaction->steps) {
     if (!exchange.may(step.writes() ? accounts::Role::write : accounts::Role::read, step.key))
       return;

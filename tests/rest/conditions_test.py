@@ -1,0 +1,57 @@
+"""Writes with lists of ETags, and writes to which no condition in a header applies."""
+
+import concurrent.futures
+import unittest
+
+from http_cluster import WithCluster
+
+
+class Conditions(WithCluster):
+    @classmethod
+    def prepare(cls):
+        cls.cluster.start()
+        cls.cluster.create("log", "--kind", "linearizable", "--feed", "1h")
+
+    def test_a_write_takes_lists_of_etags(self):
+        for write in (lambda **given: self.http.put("ordered", self.key, "new", **given),
+                      lambda **given: self.http.delete("ordered", self.key, **given)):
+            for match, none_match, outcome in (
+                    ('"a,b", "1{0}" ,"{0}"', None, 204), ('"1{0}", "x"', None, "condition_failed"),
+                    ('W/"{0}"', None, "condition_failed"), ('"x"', None, "condition_failed"),
+                    (None, '"1{0}", "x"', 204), (None, '"x", W/"{0}"', "condition_failed"),
+                    ("*", '"x"', 204), ('"{0}"', "*", "condition_failed"),
+                    ("x", None, "invalid_argument"), (None, '"{0}', "invalid_argument"),
+                    (None, '"x" "{0}"', "invalid_argument")):
+                revision = self.http.put("ordered", self.key, "old").headers["ETag"].strip('"')
+                given = {"If-Match": match, "If-None-Match": none_match}
+                headers = {name: tags.format(revision) for name, tags in given.items() if tags}
+                self.gives(outcome, write(headers=headers))
+                self.assertEqual(self.http.get("ordered", self.key).body == b"old", outcome != 204)
+        self.http.delete("ordered", self.key)
+        for outcome, name in (("condition_failed", "If-Match"), (204, "If-None-Match")):
+            self.gives(outcome, self.http.put("ordered", self.key, "v", headers={name: '"1", "2"'}))
+
+    def test_only_one_of_several_writes_with_the_same_list_succeeds(self):
+        tags = '"x", ' + self.http.put("ordered", self.key, "old").headers["ETag"]
+
+        def status(client):
+            return client.put("ordered", self.key, "new", headers={"If-Match": tags}).status
+
+        with concurrent.futures.ThreadPoolExecutor(8) as pool:
+            statuses = pool.map(status, [self.client() for _ in range(8)])
+        self.assertEqual(sorted(statuses), [204] + [412] * 7)
+
+    def test_no_write_ignores_a_condition(self):
+        put = {"op": "put", "key": self.key, "value": "v"}
+        for name in ("If-Match", "If-None-Match", "Coterie-Context"):
+            for method, path, body in (("POST", "transaction", {"steps": [put]}),
+                                       ("POST", "batch", {"requests": [put]}),
+                                       ("PUT", "readers/copy", {"cursor": "a"}),
+                                       ("DELETE", "readers/copy", None)):
+                answer = self.http.send(method, "/v1/buckets/log/" + path, body, {name: "*"})
+                self.gives("invalid_argument", answer, "for one key")
+        self.gives("not_found", self.http.get("log", self.key))
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
