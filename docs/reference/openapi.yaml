@@ -132,7 +132,7 @@ paths:
         default: {$ref: "#/components/responses/Failure"}
     delete:
       operationId: delete
-      summary: Deletes a key. It also succeeds if the key has no value.
+      summary: Deletes a key. It also succeeds if the key has no value, and needs W owners then, too.
       parameters:
         - $ref: "#/components/parameters/write_context"
         - $ref: "#/components/parameters/if_match"

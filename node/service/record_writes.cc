@@ -3,6 +3,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/planted.h"
 #include "base/wire/merging.h"
 #include "node/service/owned_messages.h"
 #include "node/service/session_step.h"
@@ -28,6 +29,15 @@ void send_write(const RecordWrites& writes, wire::Put put, bool has_read,
   (writes.requests.*send)(put, writes.lifeline.guard(std::move(take)));
 }
 
+/// With last write wins, a tombstone counts as a sibling. But the delete of an absent key reports
+/// 0.
+LocalClient::Then<wire::PutReply> without_siblings(LocalClient::Then<wire::PutReply> then) {
+  return [done = std::move(then)](Result<wire::PutReply> reply) mutable {
+    if (reply) reply->siblings = 0;
+    done(reply);
+  };
+}
+
 /// Reads the record, and replaces the values that it has.
 void read_and_replace(const RecordWrites& writes, const wire::Put& put,
                       LocalClient::Then<wire::PutReply> then) {
@@ -36,9 +46,12 @@ void read_and_replace(const RecordWrites& writes, const wire::Put& put,
                done = std::move(then)](const Result<wire::GetReply>& read) mutable {
     if (auto taken = step.take(read); !taken) return done(std::unexpected(taken.error()));
     wire::Put write = std::get<wire::Put>(kept.request());
+    // A delete goes on even if the read has found no value. Too few owners may hold the tombstone,
+    // or an owner that was not asked may hold a value.
     if (write.is_delete && read->siblings.empty()) {
-      return done(wire::PutReply{
-          .context = read->context, .weak = read->weak, .stand_ins = read->stand_ins});
+      if (is_planted("empty read ends delete"))
+        return done(wire::PutReply{.context = read->context});
+      if (writes.bucket.resolver == Resolver::lww) done = without_siblings(std::move(done));
     }
     write.context = read->context;
     send_write(writes, write, true, std::move(done));

@@ -23,6 +23,7 @@ struct RecordWrites {
   void with_context(const wire::Put& put, LocalClient::Then<wire::PutReply> then) const;
   /// Replaces or deletes the values that the record has now. It reads them once, and not again for
   /// a repeated attempt. So a repetition never replaces a write that came after the first attempt.
+  /// The delete of an absent key is a write, too.
   void without_context(wire::Put put, LocalClient::Then<wire::PutReply> then) const;
 };
 

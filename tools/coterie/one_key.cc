@@ -100,23 +100,45 @@ client::PutOptions put_options(const Arguments& arguments) {
           .r = arguments.r};
 }
 
-/// Returns the context to send with a put or delete. Reads the key to get it, unless the user gave
-/// a context or asked for a blind put, or the bucket merges. A delete fails with `not_found` if
-/// that read finds no value.
+Result<client::GetResult> read_before_write(const Arguments& arguments, client::Client& client) {
+  // A local write must not wait for other sites to read its context.
+  const bool is_local =
+      arguments.w.count == client::Quorum::local && arguments.r == client::Quorum{};
+  return client.get(key_of(arguments),
+                    {.r = is_local ? arguments.w : arguments.r, .sloppy = arguments.sloppy});
+}
+
+/// Returns the context to send with a put. Reads the key to get it, unless the user gave a context
+/// or asked for a blind put, or the bucket merges.
 Result<client::Context> context_for(const Arguments& arguments, client::Client& client) {
   if (arguments.context) return client::Context::from_bytes(*arguments.context);
   if (arguments.is_blind) return client::Context();
   if (client.is_merging(arguments.bucket)) return client::Context();  // the node reads the key
-  // A local write must not wait for other sites to read its context.
-  const bool is_local =
-      arguments.w.count == client::Quorum::local && arguments.r == client::Quorum{};
-  auto read = client.get(key_of(arguments),
-                         {.r = is_local ? arguments.w : arguments.r, .sloppy = arguments.sloppy});
+  auto read = read_before_write(arguments, client);
   if (!read) return std::unexpected(read.error());
-  if (arguments.command == Command::remove && !read->is_found()) {
-    return std::unexpected(missing_record(arguments, client));
-  }
   return std::move(read->context);
+}
+
+/// Deletes the record, and fails with `not_found` if it had no value. In an eventual bucket, it
+/// writes the tombstone even then, because an owner that the read has not asked may hold a value.
+Result<client::PutResult> remove_record(const Arguments& arguments, client::Client& client) {
+  const client::Key key = key_of(arguments);
+  const client::PutOptions options = put_options(arguments);
+  if (arguments.context) {
+    return client.remove(key, client::Context::from_bytes(*arguments.context), options);
+  }
+  if (client.is_merging(arguments.bucket)) {
+    auto removed = client.change(key, client::ValueChange().remove_key(), options);
+    if (!removed || removed->outcomes.front().number != 0) return removed;
+  } else {
+    const auto read = read_before_write(arguments, client);
+    if (!read) return std::unexpected(read.error());
+    if (read->is_found() || !client.is_linearizable(arguments.bucket)) {
+      auto removed = client.remove(key, read->context, options);
+      if (!removed || read->is_found()) return removed;
+    }
+  }
+  return std::unexpected(missing_record(arguments, client));
 }
 
 void tell_of_site(const std::string& other_site) {
@@ -262,19 +284,7 @@ Exit run_put(const Arguments& arguments, client::Client& client) {
 
 Exit run_remove(const Arguments& arguments, client::Client& client) {
   warn_of_redis_database(arguments, client);
-  if (!arguments.context && client.is_merging(arguments.bucket)) {
-    auto removed = client.change(key_of(arguments), client::ValueChange().remove_key(),
-                                 put_options(arguments));
-    if (removed && removed->outcomes.front().number == 0) {
-      removed = std::unexpected(missing_record(arguments, client));
-    }
-    return report_removal(arguments, client, removed);
-  }
-  auto context = context_for(arguments, client);
-  if (!context) return complain(arguments, context.error());
-  return report_removal(arguments, client,
-                        client.write(client::Write::remove(key_of(arguments), std::move(*context)),
-                                     put_options(arguments)));
+  return report_removal(arguments, client, remove_record(arguments, client));
 }
 
 Exit run_typed(const Arguments& arguments, client::Client& client) {

@@ -89,7 +89,10 @@ void RecordWriter::assign(RecordWrite& write) {
 /// value ends with the first.
 void RecordWriter::send(RecordWrite& write, client::Context context,
                         std::span<const client::Sibling> values) {
-  if (values.empty() && context.is_empty()) return std::exchange(write.done, {})({});
+  // With last write wins, even a delete with an empty context would remove the values to keep.
+  if (values.empty() && context.is_empty() && !write.overwrites) {
+    return std::exchange(write.done, {})({});
+  }
   client::Write sent = values.empty()
                            ? client::Write::remove(write.key, std::move(context))
                            : client::Write::put(write.key, values.back().value, std::move(context));

@@ -169,13 +169,10 @@ Result<void> ResultWriter::store(const std::vector<Bytes>& sort_keys, const Entr
     if (entry != wanted.end()) {
       writes.push_back(client::Write::put(keys[i], entry->second.value, reads[i]->context));
       stored_[sort_keys[i]] = {.value = {}, .time_ms = entry->second.time_ms};
-    } else if (reads[i]->is_found() || stored_[sort_keys[i]].value.empty()) {
-      // The read may have missed a put in doubt. The delete replaces that put, too.
+    } else {
+      // Even if the read finds nothing, an owner may hold the row, or a put in doubt.
       writes.push_back(client::Write::remove(keys[i], reads[i]->context));
       stored_[sort_keys[i]].value.clear();
-    } else {
-      stored_.erase(sort_keys[i]);
-      continue;
     }
     written.push_back(sort_keys[i]);
   }
