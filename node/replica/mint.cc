@@ -116,8 +116,14 @@ bool is_exact(const MintRequest& request) {
   return request.is_delete && request.context.starts_with(wire::exact_context_mark);
 }
 
+bool spreads_newer(const MintRequest& request) {
+  return request.is_delete && request.resolver == Resolver::lww &&
+         request.context.starts_with(wire::spreading_context_mark);
+}
+
 MintRequest without_mark(MintRequest request) {
-  request.context.remove_prefix(wire::exact_context_mark.size());
+  request.context.remove_prefix(
+      (spreads_newer(request) ? wire::spreading_context_mark : wire::exact_context_mark).size());
   // A repetition must not get a later timestamp, or it would beat a write that came after the read.
   if (request.resolver == Resolver::lww) request.repeats_after_ms = 0;
   return request;
@@ -180,6 +186,9 @@ Result<Minted> mint_over(PartitionCopy& copy, HybridClock& clock, BytesView key,
            (request.resolver == Resolver::lww && sibling.timestamp < context->greatest);
   };
   if (is_exact(asked) && !std::ranges::all_of(before.siblings, is_old)) {
+    if (spreads_newer(asked)) {
+      return known(key, before, *context, before.siblings[0], request.resolver);
+    }
     return fail(ErrorCode::refused, "the key was written after it was chosen for the delete");
   }
   const Timestamp floor = std::max(greatest_timestamp(before), context->greatest);
@@ -201,7 +210,7 @@ Result<Minted> mint_over(PartitionCopy& copy, HybridClock& clock, BytesView key,
 }  // namespace
 
 bool replaces_all(BytesView key, BytesView local, const MintRequest& request) {
-  if (request.is_restore) return false;
+  if (request.is_restore || spreads_newer(request)) return false;
   if (is_exact(request)) return request.resolver != Resolver::merge;
   if (request.resolver == Resolver::merge) return is_planted("change from outline");
   const Result<ClientContext> context = decode_context(key, request.context);

@@ -7,6 +7,7 @@
 
 #include "node/common/copy_health.h"
 #include "node/service/local_client_limits.h"
+#include "node/service/range_removal.h"
 #include "node/service/request.h"
 #include "ring/transition/entries.h"
 
@@ -168,12 +169,16 @@ bool QuorumWatch::lacks_quorum(const AnyRequest& request) const {
     if constexpr (is_put) asked = typed.w;
     const wire::Key key = key_of(typed);
     const Bucket* bucket = epoch.bucket(key.bucket);
-    if (bucket == nullptr || asked != wire::Quorum()) return false;
+    if (bucket == nullptr) return false;
+    bool needs_w = is_put && asked == wire::Quorum();
+    if constexpr (is_scan) needs_w = typed.w == removal_write_quorum({}, *bucket);
+    const bool needs_r = !is_put && asked == wire::Quorum();
+    if (!needs_w && !needs_r) return false;
     PartitionId partition = epoch.partition(epoch.token(*bucket, key.partition_key));
     if constexpr (is_scan) partition = key.partition_key.empty() ? typed.partition : partition;
     return partition.value < epoch.partitions() &&
-           !map().has_quorum(*bucket, partition,
-                             is_put ? QuorumMap::Use::write : QuorumMap::Use::read);
+           ((needs_r && !map().has_quorum(*bucket, partition, QuorumMap::Use::read)) ||
+            (needs_w && !map().has_quorum(*bucket, partition, QuorumMap::Use::write)));
   };
   return std::visit(lacks, request);
 }

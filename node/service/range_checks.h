@@ -27,7 +27,8 @@ namespace coterie::service {
           .descends = scan.descends,
           .dead_at_ms = is_for_client ? ms_since_1970(now) : 0,
           .wants_outlines = scan.shape != wire::RangeShape::records && scan.session.empty(),
-          .takes_reach = is_for_client};
+          .takes_reach = is_for_client,
+          .hashes_dead = scan.for_removal};
 }
 
 /// Fails if a member lacks wire::ranges_feature. Any member may become the coordinator of a scan,

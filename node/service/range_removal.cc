@@ -4,12 +4,14 @@
 #include <memory>
 #include <optional>
 #include <utility>
+#include <variant>
 
 #include "base/session/floors.h"
 #include "base/wire/batch.h"
 #include "base/wire/exact_context.h"
 #include "base/wire/write_window.h"
 #include "node/coordinator/reads/scan_range.h"
+#include "node/service/owned_messages.h"
 #include "node/service/request.h"
 
 namespace coterie::service {
@@ -31,8 +33,8 @@ class RangeRemoval : public std::enable_shared_from_this<RangeRemoval> {
         bounds_{Bytes(range.sort_key_from), Bytes(range.sort_key_to)},
         next_(range.sort_key_from),
         demand_(range.session),
-        is_merging_(bucket.is_merging()),
-        is_exact_(bucket.resolver == Resolver::lww),
+        resolver_(bucket.resolver),
+        scan_w_(removal_write_quorum(range.w, bucket)),
         until_(until),
         then_(std::move(then)) {
     range_.partition_key = key_;
@@ -52,7 +54,8 @@ class RangeRemoval : public std::enable_shared_from_this<RangeRemoval> {
                     .sloppy = range_.sloppy,
                     .shape = wire::RangeShape::keys,
                     .for_removal = true,
-                    .session = demand_},
+                    .session = demand_,
+                    .w = scan_w_},
                    [self = shared_from_this()](const Result<wire::ScanReply>& page) {
                      page ? self->on_page(*page) : self->stop(page.error());
                    });
@@ -74,32 +77,29 @@ class RangeRemoval : public std::enable_shared_from_this<RangeRemoval> {
     for (const wire::ScanEntry& entry : page.entries) remove(entry);
   }
 
-  /// Deletes one record. With last write wins, the delete is exact (wire::exact_context_mark),
-  /// because a plain delete would also remove a value that was written after the read.
-  ///
   /// An entry without values is a record that only some owners have deleted, perhaps for an earlier
   /// removal that failed. It is deleted again, so that W owners have the tombstone.
   void remove(const wire::ScanEntry& entry) {
-    const Bytes context = Bytes(is_exact_ ? wire::exact_context_mark : "").append(entry.context);
-    requests_.put_after_read({.key = {range_.bucket, key_, entry.sort_key},
-                              .context = context,
-                              .is_delete = true,
-                              .w = range_.w,
-                              .durability = range_.durability,
-                              .sloppy = range_.sloppy,
-                              .r = range_.r,
-                              .session = delete_demand_},
-                             [self = shared_from_this(), sort_key = Bytes(entry.sort_key),
-                              had_value = !entry.siblings.empty()](const auto& reply) {
-                               self->on_removed(sort_key, had_value, reply);
-                             });
+    remove_scanned(requests_, resolver_,
+                   {.key = {range_.bucket, key_, entry.sort_key},
+                    .context = entry.context,
+                    .is_delete = true,
+                    .w = range_.w,
+                    .durability = range_.durability,
+                    .sloppy = range_.sloppy,
+                    .r = range_.r,
+                    .session = delete_demand_},
+                   [self = shared_from_this(), sort_key = Bytes(entry.sort_key),
+                    had_value = !entry.siblings.empty()](const auto& reply) {
+                     self->on_removed(sort_key, had_value, reply);
+                   });
   }
 
   void on_removed(const Bytes& sort_key, bool had_value, const Result<wire::PutReply>& reply) {
     if (reply) {
       if (auto noted = note(reply->receipt); !noted) error_ = noted.error();
       if (had_value) ++removed_;
-    } else if (!is_exact_ || reply.error().code != ErrorCode::refused) {
+    } else if (resolver_ != Resolver::lww || reply.error().code != ErrorCode::refused) {
       if (!error_ || executed(reply.error().code) == Executed::unknown) error_ = reply.error();
       next_ = std::min(next_, sort_key);
     }
@@ -120,7 +120,7 @@ class RangeRemoval : public std::enable_shared_from_this<RangeRemoval> {
   /// only remove elements that it has, so it must first get those of the page.
   [[nodiscard]] Bytes demand_for_deletes(const session::Receipt& page) const {
     session::Demand demand{.epoch = 0};
-    if (is_merging_ && !page.is_everywhere) demand.floors.push_back(page.floor);
+    if (resolver_ == Resolver::merge && !page.is_everywhere) demand.floors.push_back(page.floor);
     return encode(demand);
   }
 
@@ -154,8 +154,8 @@ class RangeRemoval : public std::enable_shared_from_this<RangeRemoval> {
   Bytes demand_;  // of the client's session
   Bytes delete_demand_;
   std::optional<session::Receipt> receipt_;
-  bool is_merging_;
-  bool is_exact_;
+  Resolver resolver_;
+  wire::Quorum scan_w_;
   Instant until_;
   LocalClient::Then<wire::RemoveRangeReply> then_;
   std::size_t in_flight_ = 0;
@@ -201,8 +201,8 @@ void remove_from_register(LocalClient& requests, const Clock& clock, const wire:
 }
 
 /// Returns the R of a range delete. By default it is the higher of the bucket's R and the delete's
-/// W, so that the delete finds each record that fewer than W owners have deleted. If W is `local`,
-/// R is `local` too, so that the delete does not wait for other sites.
+/// W, because an older coordinator ignores Scan::w. If W is `local`, R is `local` too, so that the
+/// delete does not wait for other sites.
 wire::Quorum removal_read_quorum(const wire::RemoveRange& range, const Bucket& bucket,
                                  std::uint32_t copies) {
   if (range.r != wire::Quorum()) return range.r;
@@ -216,7 +216,38 @@ wire::Quorum removal_read_quorum(const wire::RemoveRange& range, const Bucket& b
   return w > bucket.r ? wire::Quorum{static_cast<std::uint8_t>(w)} : wire::Quorum();
 }
 
+void send_marked(LocalClient& requests, wire::Put removal, BytesView mark,
+                 LocalClient::Then<wire::PutReply> then) {
+  const Bytes context = Bytes(mark).append(removal.context);
+  removal.context = context;
+  requests.put_after_read(removal, std::move(then));
+}
+
 }  // namespace
+
+wire::Quorum removal_write_quorum(wire::Quorum w, const Bucket& bucket) {
+  if (w != wire::Quorum()) return w;
+  if (!bucket.has_site_quorums()) return {static_cast<std::uint8_t>(bucket.w)};
+  return {bucket.w_sites == SiteQuorum::local ? wire::Quorum::local : wire::Quorum::each};
+}
+
+void remove_scanned(LocalClient& requests, Resolver resolver, const wire::Put& removal,
+                    LocalClient::Then<wire::PutReply> then) {
+  if (resolver != Resolver::lww) return requests.put_after_read(removal, std::move(then));
+  // A plain delete would also remove a value that was written after the scan.
+  auto on_reply = [&requests, kept = OwnedRequest(removal),
+                   done = std::move(then)](const Result<wire::PutReply>& first) mutable {
+    if (first || first.error().code != ErrorCode::refused) return done(first);
+    // The newer value may be on one owner only. The others would then still show the old one.
+    auto on_spread = [first, end = std::move(done)](const Result<wire::PutReply>& second) mutable {
+      const bool is_from_older_node = !second && second.error().code == ErrorCode::invalid_argument;
+      end(second || is_from_older_node ? first : second);
+    };
+    send_marked(requests, std::get<wire::Put>(kept.request()), wire::spreading_context_mark,
+                std::move(on_spread));
+  };
+  send_marked(requests, removal, wire::exact_context_mark, std::move(on_reply));
+}
 
 void remove_range(LocalClient& requests, const Clock& clock, const Bucket& bucket,
                   std::uint32_t copies, wire::RemoveRange range, Instant until,

@@ -418,6 +418,7 @@ Result<PeerRequests::Answer> PeerRequests::serve(const wire::ReplicaScan& messag
   auto reply = scan_reply<wire::ReplicaScanReply>(*page, message.known_hash);
   reply.reach = page->reach;
   reply.lacks_dead = page->lacks_dead;
+  reply.dead_hash = page->dead_hash;
   reply.descends = message.descends;
   return Answer{.rests = page->rests, .frame = wire::encode(reply, envelope)};
 }

@@ -35,6 +35,7 @@ foreach name, options : {
   'coordination': {'needs': coordination_example},
   'crash': {'needs': [load, power_loss]},
   'daily': {'needs': coterie_bench},
+  'deletes': {},
   'disk': {},
   'doctor': {'needs': load},
   'drives': {},

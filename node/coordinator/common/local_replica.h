@@ -64,8 +64,9 @@ struct LocalScan {
   Generation generation;
   Generation purged;
   bool is_durable = false;
-  Bytes reach = {};  ///< `reach` and `lacks_dead` are as in wire::ReplicaScanReply
+  Bytes reach = {};  ///< this field and the next two are as in wire::ReplicaScanReply
   bool lacks_dead = false;
+  std::uint64_t dead_hash = 0;
 };
 
 /// What the read before a write has found on other nodes.

@@ -76,13 +76,27 @@ bool merge_key(Operation& operation, BytesView key, Record& record) {
   return true;
 }
 
+/// Returns the context of an entry. With last write wins, an exact delete gets the timestamp after
+/// that of its context. So a removal's context lets it beat each write from before the scan.
+Bytes context_in(const Operation& operation, BytesView key, const Record& record, const Now& now) {
+  if (!operation.is_for_removal || operation.resolver != Resolver::lww) {
+    return context_of_read(key, record, operation.resolver, now);
+  }
+  // The tombstone must stay below the first timestamp of the scan's own millisecond.
+  const Timestamp before{std::max<std::uint64_t>(operation.removal_ms << 16, 2) - 2};
+  return encode_context(
+      key, {.seen = record.context, .greatest = std::max(greatest_timestamp(record), before)});
+}
+
 /// Merges the owners' records of the key `merged.last`, and adds the result to the client's page.
 /// Returns false if an owner's record was damaged.
 bool add_record(Operation& operation, const KeyParts& parts, Merged& merged, const Now& now) {
   const bool is_changing = operation.owners.groups.stage != Stage::stable;
   const bool is_unsettled =
       operation.is_for_feed && (is_changing || !do_agree(operation, merged.last));
-  const bool is_half_deleted = operation.is_for_removal && !do_agree(operation, merged.last) &&
+  // While owners change, those that answer reads are not all that a write needs.
+  const bool is_half_deleted = operation.is_for_removal &&
+                               (is_changing || !do_agree(operation, merged.last)) &&
                                !is_planted("half deletes stay");
   const bool differs = operation.floors && !do_agree(operation, merged.last);
   Record record;
@@ -99,8 +113,7 @@ bool add_record(Operation& operation, const KeyParts& parts, Merged& merged, con
     entry.siblings = {};
   } else {
     if (entry.siblings.empty() && !is_half_deleted) return true;
-    entry.context =
-        merged.contexts.emplace_back(context_of_read(merged.last, record, operation.resolver, now));
+    entry.context = merged.contexts.emplace_back(context_in(operation, merged.last, record, now));
   }
   merged.entries.push_back(std::move(entry));
   return true;
@@ -223,6 +236,20 @@ bool Operation::may_lack(BytesView key) const {
     return page.read == Read::answered && page.lacks_dead &&
            (page.next == page.entries.size() || page.entries[page.next].key != key);
   });
+}
+
+bool Operation::may_lack_half_deleted() const {
+  if (!is_for_removal || is_planted("dead records agree")) return false;
+  std::optional<std::uint64_t> hash;
+  for (const Page& page : pages) {
+    if (page.read != Read::answered) continue;
+    // An older node sends no hash.
+    if (page.lacks_dead && (page.dead_hash == 0 || owners.groups.stage != Stage::stable))
+      return true;
+    const std::uint64_t theirs = page.lacks_dead ? page.dead_hash : 0;
+    if (std::exchange(hash, theirs).value_or(theirs) != theirs) return true;
+  }
+  return false;
 }
 
 bool Operation::is_everywhere() const {

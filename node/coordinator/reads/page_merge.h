@@ -22,8 +22,9 @@ enum class Read : std::uint8_t { idle, asked, durable, answered, failed };
 struct Page {
   Read read = Read::idle;
   bool is_truncated = false;
-  bool lacks_dead = false;  // as in wire::ReplicaScanReply
-  Bytes reach;              // the last key that a truncated page covers
+  bool lacks_dead = false;      // as in wire::ReplicaScanReply
+  std::uint64_t dead_hash = 0;  // as in wire::ReplicaScanReply
+  Bytes reach;                  // the last key that a truncated page covers
   // True if this owner was asked a second time. That happens if its first answer predates a
   // purge, and so may contain records that another owner has already erased.
   bool is_second = false;
@@ -42,6 +43,8 @@ struct Asked : AskedRead {
   KeyRange unread;
   bool descends = false;
   bool is_for_removal = false;
+  wire::Quorum removal_w;        // as in wire::Scan
+  std::uint64_t removal_ms = 0;  // when the scan began; its deletes beat all earlier writes
   wire::RangeShape shape = wire::RangeShape::records;
   std::uint64_t dead_at_ms = 0;  // as in wire::ReplicaScan
   std::uint32_t limit_records = 0;
@@ -96,6 +99,8 @@ struct Operation : Asked, ReadAttempt {
   [[nodiscard]] std::optional<BytesView> next_key(std::optional<BytesView> reach) const;
   /// Returns true if an owner may have left out its record of `key`, which is the next key.
   [[nodiscard]] bool may_lack(BytesView key) const;
+  /// Returns true if the owners may have left out a dead record that a removal must delete again.
+  [[nodiscard]] bool may_lack_half_deleted() const;
 };
 
 /// Merges the pages of the owners that have answered into `merged`. If a page is damaged, discards

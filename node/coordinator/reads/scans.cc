@@ -48,6 +48,12 @@ std::size_t bytes_in(const scanning::Page& page) {
   return bytes;
 }
 
+/// A removal skips the dead records on which the owners agree, so it must ask W owners.
+void widen_for_removal(scanning::Asked& scan, const Outbox& outbox, const Owners& owners) {
+  if (!scan.is_for_removal || scan.removal_w == wire::Quorum()) return;
+  scan.widen(resolve(scan.removal_w, w_of(outbox.quorums(scan.bucket), owners), owners), owners);
+}
+
 }  // namespace
 
 void Scans::set_range(Asked& asked, const Start& start, KeyRange rest, WallTime dead_at) {
@@ -57,10 +63,13 @@ void Scans::set_range(Asked& asked, const Start& start, KeyRange rest, WallTime 
   asked.unread = std::move(rest);
   asked.descends = scan.descends;
   asked.shape = scan.shape;
-  asked.is_for_removal = scan.for_removal;
+  asked.is_for_removal = scan.for_removal && !start.bucket.is_linearizable();
+  asked.removal_w = scan.w;
+  asked.removal_ms = milliseconds_of(dead_at);
   asked.has_partition_key = !scan.partition_key.empty();
   asked.durability = start.bucket.durability;
-  asked.dead_at_ms = milliseconds_of(dead_at);
+  // Owners hash their dead records only in ascending order.
+  asked.dead_at_ms = scan.for_removal && scan.descends ? 0 : milliseconds_of(dead_at);
   asked.limit_records = scan.limit_records == 0 ? most : std::min(scan.limit_records, most);
   asked.backup = scan.backup;
   asked.bucket = start.bucket.id;
@@ -135,6 +144,7 @@ void Scans::start(const Start& start, const Now& now) {
     operation.is_weak = false;
     operation.renew_r(parts_.outbox, owners);
   }
+  widen_for_removal(operation, parts_.outbox, owners);
   operation.plan(start.placement, owners, operation, parts_.load);
   operation.flush = parts_.outbox.flush_state(start.bucket.id);
   if (operation.is_weak) ++parts_.counters.weak;
@@ -160,6 +170,7 @@ void Scans::add_timers(std::uint64_t id, const Operation& operation, const Now& 
 bool Scans::move_on(std::uint64_t id, Operation& operation, const Now& now) {
   const auto go_on = [&](std::uint64_t next, Operation& again, const Later& later) {
     again.renew_r(parts_.outbox, later.owners);
+    widen_for_removal(again, parts_.outbox, later.owners);
     again.plan(later.placement, later.owners, again, parts_.load);
     release(id, operation);
     add_timers(next, again, now);
@@ -267,7 +278,8 @@ wire::ReplicaScan Scans::message_to(const Operation& operation, std::uint8_t own
           .descends = operation.descends,
           .dead_at_ms = operation.dead_at_ms,
           .wants_outlines = operation.shape != wire::RangeShape::records && !operation.floors,
-          .takes_reach = is_for_client};
+          .takes_reach = is_for_client,
+          .hashes_dead = operation.is_for_removal};
 }
 
 void Scans::ask(std::uint64_t id, Operation& operation, std::uint8_t owner) {
@@ -301,6 +313,7 @@ void Scans::scan_local(std::uint64_t id, Operation& operation) {
   page.is_truncated = local->is_truncated;
   page.reach = reach_of(local->reach, page.entries);
   page.lacks_dead = local->lacks_dead;
+  page.dead_hash = local->dead_hash;
   page.generation = local->generation;
   page.purged = local->purged;
   page.read = local->is_durable ? Read::answered : Read::durable;
@@ -331,6 +344,7 @@ void Scans::on_answer(const TagParts& tag, NodeId from, const wire::ReplicaScanR
   }
   page.reach = reach_of(reply.reach, page.entries);
   page.lacks_dead = reply.lacks_dead;
+  page.dead_hash = reply.dead_hash;
   page.read = Read::answered;
   operation->hold(parts_, operation->held_bytes + bytes_in(page));
   if (reply.descends != operation->descends) {
@@ -445,6 +459,9 @@ void Scans::ask_for_all_records(std::uint64_t id, Operation& operation, BytesVie
 }
 
 void Scans::answer(std::uint64_t id, Operation& operation, const Now& now) {
+  if (operation.may_lack_half_deleted()) {
+    return ask_for_all_records(id, operation, operation.unread.from, now);
+  }
   Merged merged;
   if (!scanning::merge(parts_.roles, operation, merged, now)) {
     // The owner sent a damaged page, so treat that owner as failed.

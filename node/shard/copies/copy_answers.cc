@@ -76,7 +76,8 @@ Result<coordinator::LocalScan> to_coordinator(Result<CopyPage> answer, coordinat
       .purged = rests.purged,
       .is_durable = gate.durable_or_vote(rests.position, rests.durability, tag),
       .reach = std::move(answer->reach),
-      .lacks_dead = answer->lacks_dead};
+      .lacks_dead = answer->lacks_dead,
+      .dead_hash = answer->dead_hash};
 }
 
 replica::MintRequest mint_request(const coordinator::LocalPut& put, std::uint64_t minted_before) {

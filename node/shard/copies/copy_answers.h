@@ -39,8 +39,9 @@ struct CopyRead {
 struct CopyPage {
   std::vector<coordinator::LocalScan::Entry> entries;
   bool is_truncated = false;
-  Bytes reach = {};  ///< `reach` and `lacks_dead` are as in wire::ReplicaScanReply
+  Bytes reach = {};  ///< this field and the next two are as in wire::ReplicaScanReply
   bool lacks_dead = false;
+  std::uint64_t dead_hash = 0;
   RestsOn rests;
 };
 

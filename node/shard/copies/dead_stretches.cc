@@ -24,6 +24,10 @@ void DeadStretches::note(Stretch stretch, std::uint64_t now_ms) {
     const Stretch& touched = at->second;
     // Drop a stretch whose records have not all expired at `now_ms`.
     if (touched.dead_since_ms > now_ms) continue;
+    if (stretch.hash && touched.hash) {
+      if (touched.to != stretch.from && touched.from != stretch.to) continue;
+      *stretch.hash ^= *touched.hash;
+    }
     stretch.from = std::min(stretch.from, touched.from);
     stretch.to = std::max(stretch.to, touched.to);
     stretch.dead_since_ms = std::max(stretch.dead_since_ms, touched.dead_since_ms);
@@ -38,6 +42,7 @@ void DeadStretches::cut(BytesView key) {
   Stretch lower = *found;
   Stretch upper = *found;
   by_from_.erase(lower.from);
+  if (lower.hash) return;
   lower.to = key;
   upper.from = Bytes(key) + '\0';
   insert(std::move(upper));

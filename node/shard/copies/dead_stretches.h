@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 
 #include "base/bytes.h"
 
@@ -20,7 +21,8 @@ class DeadStretches {
   struct Stretch {
     Bytes from;
     Bytes to;
-    std::uint64_t dead_since_ms = 0;  ///< the last of the records expired at this time
+    std::uint64_t dead_since_ms = 0;         ///< the last of the records expired at this time
+    std::optional<std::uint64_t> hash = {};  ///< only in HashedStretches
     std::uint64_t serial = 0;
   };
 
@@ -42,5 +44,9 @@ class DeadStretches {
   std::map<Bytes, Stretch, std::less<>> by_from_;
   std::uint64_t last_serial_ = 0;
 };
+
+/// The stretches for the scans of deletes. Each has the XOR of its records' leaf hashes. A hash
+/// cannot be split, so a stretch is forgotten when a write or another stretch falls into it.
+struct HashedStretches : DeadStretches {};
 
 }  // namespace coterie

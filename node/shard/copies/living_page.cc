@@ -70,12 +70,13 @@ Result<Life> life_of(const Bucket& bucket, BytesView key, BytesView value, std::
   return Life{.state = is_empty ? Life::State::dead : Life::State::living};
 }
 
-/// Returns true if the scan may skip dead records, and the store's counts show that the bucket has
-/// no living records in the partition.
+/// Returns true if the scan needs nothing of dead records, and the store's counts show that the
+/// bucket has no living records in the partition.
 bool is_barren(Store& store, const wire::ReplicaScan& message) {
   const ShardCounts* counts = store.counts();
   const PartitionId partition = message.scope.partition;
-  return message.dead_at_ms != 0 && counts != nullptr && counts->is_counted(partition) &&
+  return message.dead_at_ms != 0 && !message.hashes_dead && counts != nullptr &&
+         counts->is_counted(partition) &&
          std::ranges::count(counts->rows(partition), message.bucket, &ShardCounts::Row::bucket) ==
              0;
 }
@@ -86,6 +87,15 @@ bool may_use_stretches(const wire::ReplicaScan& message) {
   const BytesView head = message.from.substr(0, key_overhead_bytes - sizeof(std::uint16_t));
   return message.dead_at_ms != 0 && message.from.size() > key_overhead_bytes &&
          message.to.starts_with(head);
+}
+
+/// Returns the stretch over which the scan may jump at `edge`, or null. A hash stands for a whole
+/// stretch, so a scan that needs it cannot use a part of one.
+const DeadStretches::Stretch* stretch_at(const DeadStretches& stretches, BytesView edge,
+                                         const wire::ReplicaScan& message) {
+  const auto* found = stretches.find(edge, message.descends, message.dead_at_ms);
+  if (found == nullptr || !message.hashes_dead) return found;
+  return found->from == edge && found->to <= message.to ? found : nullptr;
 }
 
 /// Returns how many records a copy looks at for a page of `records` living ones. A cold store takes
@@ -132,6 +142,7 @@ class LivingWalk {
     Bytes end = {};
     std::size_t records = 0;
     std::uint64_t dead_since_ms = 0;
+    std::uint64_t hash = 0;
   };
 
   bool visit(BytesView key, BytesView value) {
@@ -170,8 +181,11 @@ class LivingWalk {
   void take(BytesView key, BytesView value, const Life& life) {
     const bool is_passed = life.state == Life::State::dead && asked_.dead_at_ms != 0;
     page_.lacks_dead |= is_passed;
+    const std::uint64_t hash =
+        is_passed && asked_.hashes_dead ? leaf_hash(key, digest_of_encoded(value)) : 0;
+    page_.dead_hash ^= hash;
     if (is_passed && life.dead_since_ms + stretch_margin_ms <= asked_.dead_at_ms) {
-      return extend_run(1, life.dead_since_ms);
+      return extend_run(1, life.dead_since_ms, hash);
     }
     end_run();
     if (is_passed) return;
@@ -184,16 +198,17 @@ class LivingWalk {
 
   /// Moves the edge over a known stretch. Returns false if there is none.
   bool jump() {
-    const auto* stretch =
-        uses_stretches_ ? scan_.stretches.find(edge_, asked_.descends, asked_.dead_at_ms) : nullptr;
+    const auto* stretch = uses_stretches_ ? stretch_at(scan_.stretches, edge_, asked_) : nullptr;
     if (stretch == nullptr) return false;
     edge_ = asked_.descends ? stretch->from : stretch->to;
-    extend_run(stretch_records_least, stretch->dead_since_ms);
+    page_.dead_hash ^= stretch->hash.value_or(0);
+    extend_run(stretch_records_least, stretch->dead_since_ms, stretch->hash.value_or(0));
     return has_jumped_ = page_.lacks_dead = true;
   }
 
-  void extend_run(std::size_t records, std::uint64_t dead_since_ms) {
+  void extend_run(std::size_t records, std::uint64_t dead_since_ms, std::uint64_t hash) {
     run_.end = edge_;
+    run_.hash ^= hash;
     run_.records += records;
     run_.dead_since_ms = std::max(run_.dead_since_ms, dead_since_ms);
   }
@@ -202,7 +217,8 @@ class LivingWalk {
     if (!uses_stretches_) return;
     if (run_.records >= stretch_records_least) {
       const auto [from, to] = std::minmax(run_.begin, run_.end);
-      scan_.stretches.note({from, to, run_.dead_since_ms}, asked_.dead_at_ms);
+      const auto hash = asked_.hashes_dead ? std::optional(run_.hash) : std::nullopt;
+      scan_.stretches.note({from, to, run_.dead_since_ms, hash}, asked_.dead_at_ms);
     }
     run_ = {.begin = edge_};
   }
@@ -265,9 +281,7 @@ std::vector<Wanted> wanted_for_page(Store& store, const DeadStretches& stretches
               .descends = message.descends,
               .bucket = message.bucket};
   Bytes& edge = page.descends ? page.to : page.key;
-  const auto* dead = may_use_stretches(message)
-                         ? stretches.find(edge, page.descends, message.dead_at_ms)
-                         : nullptr;
+  const auto* dead = may_use_stretches(message) ? stretch_at(stretches, edge, message) : nullptr;
   if (dead != nullptr) edge = page.descends ? dead->from : dead->to;
   if (!page.to.empty() && page.key >= page.to) return {};
   Wanted passed = page;

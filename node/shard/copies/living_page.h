@@ -13,7 +13,7 @@ namespace coterie {
 
 struct LivingScan {
   Store& store;
-  DeadStretches& stretches;
+  DeadStretches& stretches;  ///< the HashedStretches if the message has `hashes_dead`
   const Bucket& bucket;
   const wire::ReplicaScan& message;
   /// Returns the error of a read that meets a damaged record.

@@ -262,7 +262,7 @@ Result<CopyPage> LocalCopies::scan(const wire::ReplicaScan& message) {
 std::vector<Wanted> LocalCopies::wanted_by(const wire::ReplicaScan& message) {
   if (held_.copy(message.scope.partition) == nullptr) return {};
   const Bucket* bucket = held_.epoch().bucket(message.bucket);
-  return wanted_for_page(store_, held_.writer().dead_stretches(), message,
+  return wanted_for_page(store_, held_.writer().dead_stretches(message.hashes_dead), message,
                          bucket != nullptr && bucket->is_merging());
 }
 
@@ -274,15 +274,15 @@ Result<CopyPage> LocalCopies::page(replica::PartitionCopy& copy, const wire::Rep
   if (message.descends && (!is_for_client || bucket->is_linearizable())) {
     return fail(ErrorCode::unavailable, "an owner cannot read this bucket in descending order yet");
   }
-  auto out =
-      is_for_client
-          ? read_living_page({store_, held_.writer().dead_stretches(), *bucket, message, on_damage})
-          : read_page({.scan = std::bind_front(&Store::scan, &store_, Space::records),
-                       .on_damage = on_damage,
-                       .epoch = held_.epoch(),
-                       .from = message.from,
-                       .to = message.to,
-                       .limit_records = message.limit_records});
+  auto out = is_for_client
+                 ? read_living_page({store_, held_.writer().dead_stretches(message.hashes_dead),
+                                     *bucket, message, on_damage})
+                 : read_page({.scan = std::bind_front(&Store::scan, &store_, Space::records),
+                              .on_damage = on_damage,
+                              .epoch = held_.epoch(),
+                              .from = message.from,
+                              .to = message.to,
+                              .limit_records = message.limit_records});
   if (!out) return out;
   // The scan may return a record that has just been written, so the reply must wait until
   // everything now in the log is durable.

@@ -41,7 +41,8 @@ class RecordWriter {
 
   explicit RecordWriter(Store& store)
       : store_(store),
-        listeners_(nullptr, nullptr, store, DeadStretches(), replica::Horizons(), nullptr) {}
+        listeners_(nullptr, nullptr, store, DeadStretches(), HashedStretches(), replica::Horizons(),
+                   nullptr) {}
   /// Makes replace() and drop_damaged() store the notes of feeds together with the records.
   void set_notes(feed::NoteLogs& notes) { std::get<feed::NoteLogs*>(listeners_) = &notes; }
   void set_journal(feed::KeyJournal& journal) {
@@ -53,7 +54,10 @@ class RecordWriter {
   [[nodiscard]] Result<void> check_value(BytesView key, BytesView value);
   [[nodiscard]] PurgeSchedule& purge_schedule() { return std::get<PurgeSchedule>(listeners_); }
   [[nodiscard]] replica::Horizons& horizons() { return std::get<replica::Horizons>(listeners_); }
-  [[nodiscard]] DeadStretches& dead_stretches() { return std::get<DeadStretches>(listeners_); }
+  [[nodiscard]] DeadStretches& dead_stretches(bool with_hashes = false) {
+    if (with_hashes) return std::get<HashedStretches>(listeners_);
+    return std::get<DeadStretches>(listeners_);
+  }
 
   /// Appends the writes as one atomic batch. No other class of a node appends to
   /// Space::records. The batch may also change other spaces, for example to note the progress of an
@@ -74,8 +78,8 @@ class RecordWriter {
   Store& store_;
   // The parts that hear of each batch: in this order before the store gets it, and in the reverse
   // order afterwards. A new listener needs a before_append() in record_writer.cc.
-  std::tuple<feed::NoteLogs*, feed::KeyJournal*, PurgeSchedule, DeadStretches, replica::Horizons,
-             index::Indexes*>
+  std::tuple<feed::NoteLogs*, feed::KeyJournal*, PurgeSchedule, DeadStretches, HashedStretches,
+             replica::Horizons, index::Indexes*>
       listeners_;
   // The record, and then its notes. A member, so that replace() reuses the buffers.
   std::vector<Write> writes_{1};

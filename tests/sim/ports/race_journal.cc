@@ -106,9 +106,7 @@ bool RaceJournal::must_remove(std::size_t write, std::size_t put, Faults faults)
   const Call& later = calls_[write];
   const Call& earlier = calls_[put];
   if (later.kind == Kind::get) return false;
-  if (later.kind == Kind::remove_range) {
-    return must_see(later, earlier) && !may_spare(later, put, faults);
-  }
+  if (later.kind == Kind::remove_range) return must_see(later, earlier);
   if (later.basis == Basis::read && std::ranges::count(calls_[later.read].shown, put) != 0) {
     // In a merging bucket, the coordinator removes only what its own read finds.
     return resolver_ != Resolver::merge || must_see(later, earlier) ||
@@ -119,17 +117,6 @@ bool RaceJournal::must_remove(std::size_t write, std::size_t put, Faults faults)
     if (later.kind == Kind::put) return false;  // it does not read
   }
   return later.basis == Basis::present && must_see(later, earlier);
-}
-
-/// Under last write wins, a range delete spares a record if it meets a newer value than it has
-/// read. That value need not reach the other owners.
-bool RaceJournal::may_spare(const Call& removal, std::size_t put, Faults faults) const {
-  return resolver_ == Resolver::lww && std::ranges::any_of(calls_, [&](const Call& other) {
-           return other.kind == Kind::put && &other != &calls_[put] &&
-                  other.outcome != Outcome::refused && other.begin <= removal.end &&
-                  !must_see(removal, other) &&
-                  (faults.has_wrong_clocks || !is_clearly_before(other.end, calls_[put]));
-         });
 }
 
 /// Returns false if the delete had taken effect before the put began.

@@ -85,7 +85,6 @@ class RaceJournal {
 
  private:
   [[nodiscard]] bool must_remove(std::size_t write, std::size_t put, Faults faults) const;
-  [[nodiscard]] bool may_spare(const Call& removal, std::size_t put, Faults faults) const;
   [[nodiscard]] bool may_remove(const Call& removal, const Call& put) const;
   [[nodiscard]] Instant in_effect_by(const Call& write) const;
   [[nodiscard]] std::optional<Violation> take_values(std::size_t read,

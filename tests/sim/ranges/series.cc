@@ -47,17 +47,9 @@ struct SeriesRules {
         put.end + put.time_to_live + Series::clock_slack < scan.begin) {
       return false;
     }
-    // A removal spares a record that is being overwritten, but the new value may not arrive.
-    const auto may_be_spared = [&](const Series::Removal& removal) {
-      return !series.keeps_siblings && std::ranges::any_of(puts, [&](const Series::Put& other) {
-        return other.begin > put.begin && other.begin < removal.end &&
-               other.outcome != Outcome::refused &&
-               (other.outcome != Outcome::done || other.end >= scan.begin);
-      });
-    };
     return std::ranges::none_of(series.removals, [&](const Series::Removal& removal) {
       return removal.outcome == Outcome::done && has_sort_key(removal.range, key) &&
-             put.end < removal.begin && removal.end < scan.begin && !may_be_spared(removal) &&
+             put.end < removal.begin && removal.end < scan.begin &&
              !(has_wrong_clocks && put.time_to_live != Duration());
     });
   }

@@ -51,8 +51,9 @@ endforeach
 foreach bug : ['index weak get', 'index one owner', 'index unsure copy', 'index old release']
   plants += [['unit node', bug, unit_node, '--source-file=*/shard_queries_test.cc']]
 endforeach
-plants += [['unit node', 'half deletes stay', unit_node, '--source-file=*/shard_ranges_test.cc']]
-plants += [['unit node', 'dead records ignored', unit_node, '--source-file=*/shard_ranges_test.cc']]
+foreach bug : ['half deletes stay', 'dead records ignored', 'dead records agree', 'empty read ends delete']
+  plants += [['unit node', bug, unit_node, '--source-file=*/shard_ranges_test.cc']]
+endforeach
 plants += [['unit node', 'snapshot trusts page versions', unit_node, '--source-file=*/snapshots_test.cc']]
 foreach bug, file : {'autopilot follows bursts': 'request_rates', 'goodbyes are forgotten': 'absences'}
   plants += [['unit node', bug, unit_node, '--source-file=*/' + file + '_test.cc']]

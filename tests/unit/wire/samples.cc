@@ -228,6 +228,13 @@ void add_ranges(std::vector<SampleFrame>& out) {
   const ReplicaScanReply passed{
       .truncated = true, .reach = "far", .lacks_dead = true, .descends = true};
   out.push_back({"replica_scan_reply_passed", encode(passed, envelope)});
+  out.push_back(
+      {"scan_for_removal",
+       encode(Scan{.bucket = BucketId{5}, .for_removal = true, .w = Quorum{3}}, envelope)});
+  out.push_back({"replica_scan_hashing",
+                 encode(ReplicaScan{.dead_at_ms = 8, .hashes_dead = true}, envelope)});
+  out.push_back({"replica_scan_reply_hashed",
+                 encode(ReplicaScanReply{.lacks_dead = true, .dead_hash = 9}, envelope)});
   const RemoveRange removal{.bucket = BucketId{5},
                             .partition_key = "user",
                             .sort_key_from = "a",

@@ -11,6 +11,7 @@
 #include "node/ports/redis/formats/numbers.h"
 #include "node/ports/redis/formats/request.h"
 #include "node/ports/redis/merging/reads.h"
+#include "node/service/range_removal.h"
 #include "redis_formats/partition_key.h"
 
 namespace coterie::redis {
@@ -84,11 +85,17 @@ bool PartitionWalk::stops_before(std::uint64_t stretch) const {
 
 void PartitionWalk::read_page() {
   page_records_ = std::min(2 * page_records_, limits::scan_page_records);
-  context_.requests.scan({.bucket = task_.database.bucket,
-                          .partition = partition_,
-                          .cursor = *page_cursor_,
-                          .limit_records = static_cast<std::uint32_t>(page_records_)},
-                         then(&PartitionWalk::on_page));
+  wire::Scan scan{.bucket = task_.database.bucket,
+                  .partition = partition_,
+                  .cursor = *page_cursor_,
+                  .limit_records = static_cast<std::uint32_t>(page_records_)};
+  const Bucket* bucket = context_.view().epoch->bucket(scan.bucket);
+  if (task_.purpose == Purpose::erase && bucket != nullptr && !bucket->is_linearizable()) {
+    // The page then also names the keys that too few owners have deleted.
+    scan.for_removal = true;
+    scan.w = service::removal_write_quorum({}, *bucket);
+  }
+  context_.requests.scan(scan, then(&PartitionWalk::on_page));
 }
 
 void PartitionWalk::on_page(const wire::ScanReply& page) {
@@ -145,17 +152,26 @@ bool PartitionWalk::is_spared(const wire::ScanEntry& entry) const {
 
 /// Sends the request that erases, counts or lists the Redis keys under the current partition key.
 void PartitionWalk::visit() {
-  if (!task_.database.is_linearizable) {
-    return context_.requests.put(
-        {.key = {.bucket = task_.database.bucket, .partition_key = current_.partition_key},
-         .context = current_.context,
-         .is_delete = true},
-        then(&PartitionWalk::on_erased));
-  }
+  if (!task_.database.is_linearizable) return erase_key();
   if (task_.purpose == Purpose::erase) return call_register({{"flushdb"}});
   if (task_.purpose == Purpose::count) return call_register({{"dbsize"}});
   const std::uint64_t begin = current_.stretch << register_cursor_bits;
   list_register(std::max(task_.search.cursor, begin) - begin);
+}
+
+void PartitionWalk::erase_key() {
+  const Resolver resolver = task_.database.is_merging ? Resolver::merge : Resolver::lww;
+  service::remove_scanned(
+      context_.requests, resolver,
+      {.key = {.bucket = task_.database.bucket, .partition_key = current_.partition_key},
+       .context = current_.context,
+       .is_delete = true},
+      [resolver,
+       next = then(&PartitionWalk::on_erased)](const Result<wire::PutReply>& reply) mutable {
+        const bool has_newer_value =
+            !reply && resolver == Resolver::lww && reply.error().code == ErrorCode::refused;
+        has_newer_value ? next(wire::PutReply{}) : next(reply);
+      });
 }
 
 void PartitionWalk::list_register(std::uint64_t cursor) {

@@ -98,6 +98,7 @@ class PartitionWalk : public std::enable_shared_from_this<PartitionWalk> {
   void on_page(const wire::ScanReply& page);
   [[nodiscard]] bool is_spared(const wire::ScanEntry& entry) const;
   void visit();
+  void erase_key();
   void list_register(std::uint64_t cursor);
   void call_register(std::vector<std::vector<BytesView>> commands);
   void on_register(const wire::ApplyReply& applied);

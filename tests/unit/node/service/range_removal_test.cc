@@ -37,6 +37,7 @@ struct Removal final : LocalClient {
   void scan(const wire::Scan& scan, Then<wire::ScanReply> then) override {
     CHECK(scan.for_removal);
     read_with = scan.r.count;
+    scan_w = scan.w.count;
     then(page);
   }
 
@@ -44,6 +45,7 @@ struct Removal final : LocalClient {
   wire::ScanReply page;
   std::vector<Then<wire::PutReply>> waiting;
   std::uint8_t read_with = 0;
+  std::uint8_t scan_w = 0;
   Bytes deleted;
   std::optional<std::uint64_t> removed;
 };
@@ -72,6 +74,30 @@ TEST_CASE("a range delete deletes a half-deleted record again, but does not coun
                    {.sort_key = "b", .context = "y", .siblings = {wire::SiblingView{}}}}});
   CHECK(removal.deleted == "a:x b:y ");
   CHECK(removal.removed == 1);
+}
+
+TEST_CASE("the scan of a range delete states the W of its deletes") {
+  using Q = wire::Quorum;
+  CHECK(Removal({.r = 1, .w = 3}, {}, {}, {1}).scan_w == 3);
+  CHECK(Removal({.r = 1, .w = 3}, {1}).scan_w == 1);
+  CHECK(Removal({.r_sites = SiteQuorum::local, .w_sites = SiteQuorum::each}, {}).scan_w == Q::each);
+}
+
+TEST_CASE("the delete of a scanned record ends only when W owners hold the newer value") {
+  const auto outcome = [](const Result<wire::PutReply>& second) {
+    Removal client({}, {});
+    std::optional<ErrorCode> code;
+    remove_scanned(client, Resolver::lww, {.context = "x", .is_delete = true},
+                   [&code](const Result<wire::PutReply>& reply) { code = reply.error().code; });
+    std::exchange(client.waiting, {}).at(0)(fail(ErrorCode::refused, "newer"));
+    CHECK(!code);
+    CHECK(client.deleted == ":\xffx :\xff\xffx ");
+    client.waiting.at(0)(second);
+    return code;
+  };
+  CHECK(outcome(wire::PutReply{}) == ErrorCode::refused);
+  CHECK(outcome(fail(ErrorCode::invalid_argument, "an older node")) == ErrorCode::refused);
+  CHECK(outcome(fail(ErrorCode::unknown_outcome, "too few")) == ErrorCode::unknown_outcome);
 }
 
 }  // namespace coterie::service::range_removal_test

@@ -1,9 +1,16 @@
 #include <doctest/doctest.h>
 
+#include <array>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "base/lifeline.h"
+#include "base/wire/exact_context.h"
+#include "node/replica/purge.h"
+#include "node/service/record_writes.h"
+#include "storage/records/versions.h"
 #include "tests/unit/node/shard/shard_world.h"
 
 using namespace coterie;
@@ -38,6 +45,25 @@ struct RangeWorld : ShardWorld {
     hear(client, request);
     store.sync();
     take(client);
+  }
+  [[nodiscard]] Bytes key_of(BytesView sort_key) const {
+    return encode_key({epoch->token(BucketId{1}, "k"), BucketId{1}, "k", sort_key}).value();
+  }
+  /// Stores a record that another owner has sent.
+  void store_record(BytesView sort_key, const Record& record) {
+    const Bytes stored_key = key_of(sort_key);
+    const Bytes encoded = encode_record(stored_key, record);
+    hear(peer,
+         wire::ReplicaWrite{.scope = scope(stored_key), .key = stored_key, .record = encoded});
+    store.sync();
+    take(peer);
+  }
+  [[nodiscard]] std::vector<Bytes> sent(wire::Kind wanted) const {
+    std::vector<Bytes> bodies;
+    for (const auto& [to, frame] : transport.sent) {
+      if (kind(frame) == wanted) bodies.push_back(frame.substr(wire::header_bytes));
+    }
+    return bodies;
   }
   static wire::Scan scan() { return {.bucket = BucketId{1}, .partition_key = "k"}; }
   /// Returns the page as text, such as "a=1 b=2 ".
@@ -156,6 +182,123 @@ TEST_CASE("the scan of a range delete names a record that only one owner has del
   REQUIRE(page.entries.size() == 1);
   CHECK(page.entries[0].siblings.empty());
   CHECK(!page.entries[0].context.empty());
+}
+
+TEST_CASE("the scan of a range delete skips a tombstone only if the other owner has it, too") {
+  Record tombstone;
+  tombstone.context.add({.actor = ActorId{5}, .sequence = 2});
+  for (const std::string other : {"has the same", "has nothing", "has another", "is older"}) {
+    CAPTURE(other);
+    RangeWorld world(3);
+    world.store_record("a", tombstone);
+    wire::Scan scan = RangeWorld::scan();
+    scan.for_removal = true;
+    world.hear(world.client, scan);
+    const ConnectionId owner = world.asked_owner();
+    CHECK(world.only<wire::ReplicaScan>(owner).hashes_dead);
+    wire::ReplicaScanReply reply{.lacks_dead = other != "has nothing"};
+    if (other == "has the same") reply.dead_hash = leaf_hash(world.key_of("a"), digest(tombstone));
+    if (other == "has another") reply.dead_hash = 1;
+    world.hear(owner, reply, world.header.request_id);
+    if (other == "has the same") {
+      CHECK(world.only<wire::ScanReply>(world.client).entries.empty());
+      continue;
+    }
+    CHECK(world.only<wire::ReplicaScan>(world.asked_owner()).dead_at_ms == 0);
+    world.hear(owner, wire::ReplicaScanReply{}, world.header.request_id);
+    const auto page = world.only<wire::ScanReply>(world.client);
+    REQUIRE(page.entries.size() == 1);
+    CHECK(page.entries[0].siblings.empty());
+  }
+}
+
+TEST_CASE("the scan of a range delete asks W owners, whatever its R is") {
+  for (const std::uint8_t w : std::to_array<std::uint8_t>({1, 2, 3})) {
+    RangeWorld world(3);
+    wire::Scan scan = RangeWorld::scan();
+    scan.for_removal = true;
+    scan.r = {1};
+    scan.w = {w};
+    world.hear(world.client, scan);
+    CHECK(world.sent(wire::Kind::replica_scan).size() == w - 1U);
+  }
+}
+
+TEST_CASE("under last write wins, a range delete beats an earlier put that it has not seen") {
+  const auto value_at = [](std::uint64_t actor, std::uint64_t time_ms) {
+    const Sibling value{.dot = {.actor = ActorId{actor}, .sequence = 1},
+                        .timestamp = {time_ms << 16},
+                        .value = "v"};
+    return put({}, {}, value, Resolver::lww);
+  };
+  RangeWorld world(3);
+  world.use(Resolver::lww);
+  const auto now_ms = static_cast<std::uint64_t>(world.clock.wall_now().time_since_epoch().count());
+  world.store_record("a", value_at(5, 1000));
+  wire::Scan scan = RangeWorld::scan();
+  scan.for_removal = true;
+  scan.r = {1};
+  world.hear(world.client, scan);
+  const Bytes context = Bytes(wire::exact_context_mark)
+                            .append(world.only<wire::ScanReply>(world.client).entries[0].context);
+  world.hear(world.client, wire::Put{.id = {.high = 1, .low = 1},
+                                     .key = {BucketId{1}, "k", "a"},
+                                     .context = context,
+                                     .is_delete = true,
+                                     .w = {1}});
+  world.run();
+  world.only<wire::PutReply>(world.client);
+  scan.for_removal = false;
+  world.store_record("a", value_at(6, now_ms - 1));
+  CHECK(world.read(scan).empty());
+  world.store_record("a", value_at(7, now_ms));
+  CHECK(world.read(scan) == "a=v ");
+}
+
+TEST_CASE("a range delete that meets a newer value can store that value at W owners") {
+  RangeWorld world(3);
+  world.use(Resolver::lww);
+  const Bytes value(100'000, 'n');
+  world.write("a", value);
+  world.transport.sent.clear();
+  wire::Put removal{.id = {.high = 2, .low = 1},
+                    .key = {BucketId{1}, "k", "a"},
+                    .context = wire::exact_context_mark,
+                    .is_delete = true};
+  world.hear(world.client, removal);
+  CHECK(ShardWorld::error(world.take(world.client).at(0)) == ErrorCode::refused);
+  removal.context = wire::spreading_context_mark;
+  world.hear(world.client, removal);
+  world.run();
+  CHECK(world.take(world.client).empty());
+  const std::vector<Bytes> writes = world.sent(wire::Kind::replica_write);
+  CHECK(writes.size() == 2);
+  for (const Bytes& each : writes) {
+    const auto write = wire::decode<wire::ReplicaWrite>(each).value();
+    CHECK(decode_record(write.key, write.record).value().siblings[0].value == value);
+  }
+}
+
+TEST_CASE("the delete of an absent key writes a tombstone, which a purge may erase") {
+  for (const Resolver resolver : {Resolver::siblings, Resolver::lww, Resolver::merge}) {
+    RangeWorld world(1);
+    world.use(resolver);
+    const auto local = world.shard.make_local_client("test", 77);
+    const Lifeline lifeline;
+    const service::RecordWrites writes{*local, *world.epoch->bucket(BucketId{1}), lifeline};
+    std::optional<std::uint16_t> siblings;
+    writes.without_context(
+        {.key = {BucketId{1}, "k", "a"}, .is_delete = true},
+        [&siblings](const Result<wire::PutReply>& reply) { siblings = reply.value().siblings; });
+    world.run();
+    CHECK(siblings == 0);
+    const Bytes key = world.key_of("a");
+    const std::optional<Bytes> stored = world.store.get(Space::records, key).value();
+    REQUIRE(stored);
+    CHECK(replica::purgeable(decode_record(key, *stored).value(), resolver,
+                             world.clock.wall_now()) == wire::Purging::erase);
+    CHECK(world.read().empty());
+  }
 }
 
 TEST_CASE("a range delete spares a bucket with Redis keys, also one without a database number") {

@@ -11,6 +11,7 @@
 #include "node/shard/copies/record_writer.h"
 #include "storage/fakes/memory_store.h"
 #include "storage/records/key.h"
+#include "storage/records/record.h"
 
 using namespace coterie;
 
@@ -38,6 +39,27 @@ struct Series {
     const Bytes key = key_of(number, bucket_id);
     REQUIRE(writer.replace({.key = key, .record = encode_record(key, record)}));
     if (bucket_id == 1) dead_from[key] = dead_ms;
+    leaves[key] = leaf_hash(key, digest(record));
+  }
+
+  /// Checks the hash of the dead records that the pages of a delete's scan leave out.
+  void check_dead_hash(KeyRange range, std::uint64_t now_ms) {
+    std::uint64_t rest = 0;
+    for (const auto& [key, dead_ms] : dead_from) {
+      if (key >= range.from && key < range.to && dead_ms <= now_ms) rest ^= leaves[key];
+    }
+    for (;;) {
+      const wire::ReplicaScan message{
+          .from = range.from, .to = range.to, .dead_at_ms = now_ms, .hashes_dead = true};
+      const auto on_damage = [](BytesView, const Error& error) { return std::unexpected(error); };
+      const CopyPage page =
+          read_living_page({store, writer.dead_stretches(true), bucket, message, on_damage})
+              .value();
+      rest ^= page.dead_hash;
+      if (!page.is_truncated) break;
+      range.from = page.reach + '\0';
+    }
+    REQUIRE(rest == 0);
   }
 
   /// Returns the keys of the first `limit` living records. It asks for as many pages as it takes.
@@ -83,6 +105,7 @@ struct Series {
   Bucket bucket{.id = BucketId{1}};
   KeyRange all = range_of(token, BucketId{1}, "series");
   std::map<Bytes, std::uint64_t> dead_from;
+  std::map<Bytes, std::uint64_t> leaves;
   std::uint64_t writes = 0;
   std::size_t pages = 0;
 };
@@ -113,6 +136,7 @@ TEST_CASE("pages hold exactly the living records, whatever was written into dead
       const std::uint64_t asked_ms = now_ms + random.below(6000) - 3000;
       REQUIRE(series.read(range, limit, descends, asked_ms) ==
               series.expected(range, limit, descends, asked_ms));
+      series.check_dead_hash(range, asked_ms);
     }
   }
 }
@@ -136,6 +160,18 @@ TEST_CASE("the head of a queue costs the same however many records were taken") 
   for (std::uint64_t i = 0; i < 490; ++i) {
     series.write(i, 0);
     CHECK(series.cost_of_first(false, 9000) <= 18);
+  }
+}
+
+TEST_CASE("a range delete costs the same however many records earlier ones have deleted") {
+  Series series;
+  for (std::uint64_t i = 0; i < 5000; ++i) series.write(i, 0);
+  series.check_dead_hash(series.all, 9000);
+  for (std::uint64_t i = 5000; i < 5020; ++i) {
+    series.write(i, 0);
+    const std::size_t before = series.store.scanned_entries();
+    series.check_dead_hash({series.all.from, Series::key_of(i + 1)}, 9000);
+    CHECK(series.store.scanned_entries() - before <= 2);
   }
 }
 
