@@ -5,6 +5,8 @@
 #include <iterator>
 #include <memory>
 
+#include <nlohmann/json.hpp>
+
 #include "client/core/core.h"
 #include "client/core/core_access.h"
 #include "ring/epoch.h"
@@ -23,6 +25,26 @@ std::shared_ptr<const Epoch> epoch_of(client::Client& client) {
   return epoch;
 }
 
+/// Returns the id of the node at an HTTP port, or an empty text. It sends no password.
+Result<std::string> node_id_at(tool::Access access, const Address& address, Duration timeout) {
+  access.account = {};
+  auto health = admin_tool::send_http(access, address, {.path = "/livez"}, timeout);
+  if (!health) return std::unexpected(health.error());
+  if (health->headers.contains("coterie-node")) return health->headers["coterie-node"];
+  // Release 0.3 lacks that header.
+  const auto list = admin_tool::send_http(access, address, {.path = "/v1/nodes"}, timeout);
+  if (!list) return std::unexpected(list.error());
+  try {
+    const auto document = nlohmann::json::parse(list->body);
+    for (const auto& node : document.at("nodes")) {
+      if (node.at("self") == true) return node.at("id").get<std::string>();
+    }
+  } catch (const nlohmann::json::exception&) {
+    return "";
+  }
+  return "";
+}
+
 }  // namespace
 
 void HttpPorts::set(const std::vector<std::string>& addresses) {
@@ -38,14 +60,14 @@ Result<Address> HttpPorts::identify(const std::string& address) {
     const auto known = nodes_.find(address);
     if (!parsed || (known != nodes_.end() && known->second)) return parsed;
   }
-  auto answer = admin_tool::send_http(access_, *parsed, {.path = "/livez"}, deadline_);
+  const auto answer = node_id_at(access_, *parsed, deadline_);
   if (!answer) {
     return fail(ErrorCode::unavailable,
                 "the HTTP port at " + address + " does not serve: " + answer.error().message);
   }
   const auto epoch = epoch_of(ring_reader_);
   for (const Member& member : epoch->members()) {
-    if (to_hex(member.id) != answer->headers["coterie-node"]) continue;
+    if (to_hex(member.id) != *answer) continue;
     const std::scoped_lock lock(mutex_);
     if (const auto known = nodes_.find(address); known != nodes_.end()) known->second = member.id;
     return parsed;
