@@ -92,8 +92,9 @@ enum class ErrorReason : std::uint8_t {
   cursors_forbidden = 10,  ///< the user may not use the bucket that keeps the readers' cursors
   output_failed = 11,      ///< a tool cannot write to its standard output
   // Programs act on these reasons, too.
-  rate_limited = 12,  ///< the bucket is above its rate limit; other nodes refuse it, too
-  bad_session = 13,   ///< the session is damaged or of another cluster; begin a new one
+  rate_limited = 12,    ///< the bucket is above its rate limit; other nodes refuse it, too
+  bad_session = 13,     ///< the session is damaged or of another cluster; begin a new one
+  not_repeatable = 14,  ///< a repetition of the write could take effect a second time
 };
 
 /// Whether a failed request may have taken effect.

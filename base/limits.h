@@ -227,6 +227,10 @@ inline constexpr auto purge_pause = 2ms;      // pause between two steps of a pu
 inline constexpr std::chrono::milliseconds expired_before_purge = 10s;
 // A purge shortens a record's context if more than this many of its actors have no live value.
 inline constexpr std::size_t dead_actors_a_record = 3;
+/// It also trims a record with more traces of attempts than this.
+inline constexpr std::size_t dead_traces_a_record = 12;
+/// A context with this many entries takes no trace of a further lane. Such writes are not repeated.
+inline constexpr std::size_t traces_a_record = 256;
 // A shard remembers the last dots of this many keys, to check that no dot is used twice.
 inline constexpr std::size_t minted_keys = 1024;
 inline constexpr auto max_clock_skew = 500ms;

@@ -534,6 +534,10 @@ bool Client::can_replace_in_doubt() const {
   return impl_->look([](const ClientCore& core) { return core.known_ring().clock != WallTime(); });
 }
 
+bool Client::can_repeat_in_doubt() const {
+  return impl_->look([](const ClientCore& core) { return are_names_known(core.known_ring()); });
+}
+
 std::vector<std::string> Client::buckets() const {
   return impl_->look([](const ClientCore& core) {
     std::vector<std::string> names;

@@ -173,6 +173,8 @@ class Client final {
   [[nodiscard]] std::uint32_t partitions() const;
   /// Returns false while a node of an older release ignores PutOptions::replaces_in_doubt.
   [[nodiscard]] bool can_replace_in_doubt() const;
+  /// Returns false while a node of an older release would execute a repeated write a second time.
+  [[nodiscard]] bool can_repeat_in_doubt() const;
   /// Returns the names of the buckets that this client knows now.
   [[nodiscard]] std::vector<std::string> buckets() const;
   /// Returns true if the client knows this bucket, and it has the resolver `merge`.

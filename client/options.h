@@ -130,10 +130,15 @@ struct PutOptions {
   /// How long the value lives. Zero means the bucket's default.
   std::chrono::milliseconds time_to_live{0};
   /// Set this on all writes that you repeat yourself after `unknown_outcome`. If such a write ends
-  /// in doubt, this client's next such write of the key takes its place, so that the first can
-  /// never come back. That next write waits about two seconds before its deadline begins.
-  /// See also Client::can_replace_in_doubt(). A ValueChange with this option is refused if it
-  /// writes a counter, a member or a field, or has a condition.
+  /// in doubt, this client's next such write of the key waits about two seconds before its deadline
+  /// begins.
+  /// - If it has the same value, context and expiry, both together take effect at most once. If the
+  ///   nodes cannot ensure that, it fails with the reason `not_repeatable`.
+  /// - Any other write, and any write after that failure, takes the place of the first, which can
+  ///   then never come back.
+  ///
+  /// See also Client::can_repeat_in_doubt() and can_replace_in_doubt(). A ValueChange with this
+  /// option is refused if it writes a counter, a member or a field, or has a condition.
   bool replaces_in_doubt = false;
   /// A write to a merging bucket begins with a read, which has this quorum. Without it, the read
   /// has the bucket's R, or follows `w` if that is `local` or below the bucket's W.

@@ -15,6 +15,7 @@ storage_sources = files(
   'merging/tidying.cc', 'merging/values.cc',
   'overlay/arena.cc', 'overlay/entry_tree.cc', 'overlay/overlay.cc', 'overlay/overlay_memory.cc',
   'records/aliases.cc',
+  'records/attempt_traces.cc',
   'records/client_context.cc', 'records/key.cc', 'records/merkle_tree.cc', 'records/record.cc',
   'records/register.cc', 'records/version_vector.cc', 'records/versions.cc',
   'runs/disk_reserve.cc', 'runs/key_filter.cc', 'runs/manifest.cc', 'runs/merge.cc',

@@ -101,6 +101,9 @@ inline constexpr std::uint64_t file_checksums_feature = 8589934592;
 /// The node finds an S3 checksum that is stored behind its object, out of the sight of 0.3.0.
 inline constexpr std::uint64_t hidden_checksums_feature = 17179869184;
 
+/// The node gives all attempts of a put with a stamp one effect.
+inline constexpr std::uint64_t write_names_feature = 34359738368;
+
 /// The features that this build supports.
 inline constexpr std::uint64_t own_features =
     accounts_feature | bucket_deletion_feature | resize_feature | linearizable_buckets_feature |
@@ -109,6 +112,6 @@ inline constexpr std::uint64_t own_features =
     write_windows_feature | slow_nodes_feature | snapshots_feature | merging_feature |
     autopilot_feature | large_changes_feature | glances_feature | file_versions_feature |
     ranges_feature | rate_limits_feature | indexes_feature | sessions_feature |
-    file_checksums_feature | hidden_checksums_feature;
+    file_checksums_feature | hidden_checksums_feature | write_names_feature;
 
 }  // namespace coterie::wire

@@ -7,8 +7,8 @@
 
 namespace coterie {
 
-/// Keeps a late attempt of a write from undoing later writes (docs/internals/replication.md,
-/// Repeated writes). The sender of a write has one object for all its attempts.
+/// Keeps a late attempt of a write from undoing later writes
+/// (docs/internals/repeated-writes.md). The sender of a write has one object for all its attempts.
 ///
 /// Each attempt names the last millisecond at which an owner may execute it. If the sender gives
 /// an attempt up, the next attempt gets a timestamp after that millisecond.
@@ -23,6 +23,8 @@ class WriteWindow {
   /// Notes that the attempts so far may have been executed, and that the next one replaces them.
   /// Returns the time at which their windows have closed. Send the next attempt only then.
   Instant abandon();
+  /// Returns true if a refusal has shown that an owner's time is ahead of `cluster_time`.
+  [[nodiscard]] bool is_clock_behind() const { return lead_ms_ != 0; }
   /// Returns the wire::Put::repeats_after_ms of the next attempt.
   [[nodiscard]] std::uint64_t abandoned_ms() const { return abandoned_ms_; }
 

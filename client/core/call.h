@@ -12,6 +12,7 @@
 #include "base/ids.h"
 #include "base/instant.h"
 #include "base/small_vector.h"
+#include "base/wire/write_names.h"
 #include "base/wire/write_window.h"
 #include "client/callback.h"
 #include "client/changes.h"
@@ -29,11 +30,19 @@ struct GetCall {
   Callback<GetResult> done;
 };
 
+/// How a write with PutOptions::replaces_in_doubt relates to the writes before it.
+struct NamedWrite {
+  WriteNames::Taken taken;
+  bool has_one_effect = false;  ///< true if the nodes can keep a repetition from running twice
+  bool is_retry = false;        ///< true if it has the id of a write in doubt that had no name
+};
+
 struct WriteCall {
   Write write;
   RequestId id;
   PutOptions options;
   Callback<PutResult> done;
+  NamedWrite named = {};
 };
 
 struct ApplyCall {

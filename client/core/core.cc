@@ -305,7 +305,7 @@ void ClientCore::expire(Call& call) {
 
 void ClientCore::finish(Call& call, Error error) {
   ++counters_.failed;
-  in_doubt_.on_failed(call);
+  in_doubt_.on_failed(call, error);
   error = with_outcome(call, causes_.explain(call, std::move(error)));
   if (error.code == ErrorCode::unknown_outcome) ++counters_.in_doubt;
   fail_with(take_out(call), std::move(error));
@@ -314,6 +314,7 @@ void ClientCore::finish(Call& call, Error error) {
 Call::Request ClientCore::take_out(Call& call) {
   env_.timers.cancel(call.timer);
   if (call.state == Call::State::waiting) links_.withdraw(call.target, call.id);
+  in_doubt_.on_ended(call);
   bytes_ -= call.bytes;
   if (call.is_started) --started_;
   if (call.change != 0) {
@@ -446,6 +447,7 @@ std::optional<Bytes> ClientCore::next_frame(CallId id, TryId try_id, RunId run,
   call->run = run;
   note_ring(*call, epoch, bucket->id);
   call->asked.push_back(call->target.node);
+  in_doubt_.on_send(*call, *bucket, source_.ring(), random_);
   // Call frame_of() first, because it gives a linearizable write its sequence number. A write
   // without that number counts as bound: it cannot be retried at another node.
   Bytes frame = frame_of(*call, *bucket, source_.ring(), links_, changes_);
@@ -509,7 +511,12 @@ void ClientCore::on_reply(const Links::Sent& sent, const wire::FrameHeader& head
 }
 
 void ClientCore::on_failure(Call& call, Error error, bool was_sent) {
-  if (call.window.widen(error, env_.clock.now())) return wait_for(call, call.target);
+  if (call.window.widen(error, env_.clock.now()) || in_doubt_.drops_name(call, error))
+    return wait_for(call, call.target);
+  if (error.reason == ErrorReason::not_repeatable && executed(error.code) == Executed::unknown) {
+    call.is_in_doubt = true;
+    return finish(call, std::move(error));
+  }
   if (was_sent && must_query_later(call, error)) return finish(call, std::move(error));
   // A rate limit says nothing about the node, which goes on serving other buckets.
   const bool is_limited = is_over_rate_limit(error);

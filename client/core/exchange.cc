@@ -22,7 +22,7 @@ constexpr std::chrono::milliseconds answer_margin_most{100};
 struct PutAttempt {
   std::uint64_t not_after_ms = 0;
   std::uint64_t repeats_after_ms = 0;
-  bool is_retry = false;  ///< true if an earlier attempt is in doubt
+  std::uint32_t age_ms = 0;  ///< not 0 if an earlier attempt is in doubt
 };
 
 /// Identifies a request to a linearizable bucket. If the client sends a change again, the nodes
@@ -429,6 +429,7 @@ Bytes encode_request(const Call::Request& request, BucketId bucket, const wire::
               [&](const WriteCall& call) {
                 const auto time_to_live =
                     std::max<std::int64_t>(call.options.time_to_live.count(), 0);
+                const WriteName& name = call.named.taken.name;
                 return wire::encode(
                     wire::Put{.id = call.id,
                               .key = wire_key(call.write.key, bucket),
@@ -442,10 +443,16 @@ Bytes encode_request(const Call::Request& request, BucketId bucket, const wire::
                               .not_after_ms = attempt.not_after_ms,
                               .repeats_after_ms = attempt.repeats_after_ms,
                               .is_change = call.write.is_change,
-                              .is_retry = call.write.is_change && attempt.is_retry,
+                              .is_retry = call.named.is_retry ||
+                                          (call.write.is_change && attempt.age_ms != 0),
                               .r = call.options.r,
                               .expires_ms = call.write.expires_ms,
-                              .session = demand},
+                              .session = demand,
+                              .stamp = name.stamp,
+                              .lane = name.lane,
+                              .repetition = name.repetition,
+                              .is_stamp_rough = name.is_rough,
+                              .age_ms = attempt.age_ms},
                     envelope);
               },
               [&](const ScanCall& scan) { return encode_scan(scan, bucket, envelope, demand); },
@@ -456,6 +463,13 @@ Bytes encode_request(const Call::Request& request, BucketId bucket, const wire::
               [&](const FrameCall& call) { return in_envelope(call.frame, envelope); },
               [&](const auto&) { return encode_apply(request, bucket, {}, envelope); }},
       request);
+}
+
+/// Returns 0 if no attempt of the call is in doubt.
+std::uint32_t age_ms_of(const Call& call, Instant first_sent) {
+  if (!call.is_in_doubt) return 0;
+  const auto age = std::chrono::ceil<std::chrono::milliseconds>(call.sent - first_sent).count();
+  return static_cast<std::uint32_t>(std::max<std::int64_t>(age, 1));
 }
 
 Result<Reply> read_backup_page(BytesView body) {
@@ -503,7 +517,8 @@ Bytes frame_of(Call& call, const Bucket& bucket, const Ring& ring, const Links& 
   if (is_plain || !bucket.is_linearizable()) {
     return encode_request(
         call.request, bucket.id, envelope,
-        {call.is_write() ? window() : 0, call.window.abandoned_ms(), call.is_in_doubt}, demand);
+        {call.is_write() ? window() : 0, call.window.abandoned_ms(), age_ms_of(call, call.began)},
+        demand);
   }
   const bool follows_silence = call.last_sent_error && call.last_sent_error->code == ErrorCode::io;
   if (!call.is_write()) {
@@ -515,16 +530,13 @@ Bytes frame_of(Call& call, const Bucket& bucket, const Ring& ring, const Links& 
     call.first_sent = call.sent;
   }
   if (!call.is_in_doubt) call.first_try = call.current;
-  const auto age =
-      std::chrono::ceil<std::chrono::milliseconds>(call.sent - call.first_sent).count();
-  return encode_apply(
-      call.request, bucket.id,
-      {.id = changes.id(call.change),
-       .answered_through = changes.answered_through(),
-       .age_ms = call.is_in_doubt ? static_cast<std::uint32_t>(std::max<std::int64_t>(age, 1)) : 0,
-       .follows_silence = follows_silence,
-       .not_after_ms = window()},
-      envelope);
+  return encode_apply(call.request, bucket.id,
+                      {.id = changes.id(call.change),
+                       .answered_through = changes.answered_through(),
+                       .age_ms = age_ms_of(call, call.first_sent),
+                       .follows_silence = follows_silence,
+                       .not_after_ms = window()},
+                      envelope);
 }
 
 Result<Reply> read_reply(const Call::Request& request, wire::Kind kind, BytesView body,

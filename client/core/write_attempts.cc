@@ -4,8 +4,10 @@
 #include <chrono>
 #include <variant>
 
+#include "base/hash.h"
 #include "base/limits.h"
 #include "base/wire/expiry.h"
+#include "base/wire/feature_bits.h"
 
 namespace coterie::client {
 namespace {
@@ -25,7 +27,25 @@ auto whole_key_of(const WriteCall& call) {
   return std::tie(key.bucket, key.partition_key, key.sort_key);
 }
 
+/// Never returns 0.
+std::uint64_t fingerprint_of(const Write& write) {
+  const std::uint64_t rest =
+      write.expires_ms << 2 | (write.is_delete ? 2U : 0U) | (write.is_change ? 1U : 0U);
+  return hash64(write.value, hash64(write.context.bytes(), rest)) | 1;
+}
+
+WallTime time_of_nodes(const Ring& ring, Instant now) {
+  return ring.clock + std::chrono::floor<std::chrono::milliseconds>(now - ring.received);
+}
+
 }  // namespace
+
+bool are_names_known(const Ring& ring) {
+  // A node that has not been heard of has no shards.
+  return ring.clock != WallTime() && std::ranges::all_of(ring.nodes, [](const Ring::Node& node) {
+           return node.shards == 0 || (node.features & wire::write_names_feature) != 0;
+         });
+}
 
 std::uint64_t open_window(Call& call, const Ring& ring, Duration latency) {
   if (ring.clock == WallTime()) return 0;
@@ -35,8 +55,7 @@ std::uint64_t open_window(Call& call, const Ring& ring, Duration latency) {
     way = std::min(way, put_window_latencies * latency +
                             static_cast<std::int64_t>(call.bytes) * put_window_a_byte);
   }
-  const auto since = std::chrono::floor<std::chrono::milliseconds>(call.sent - ring.received);
-  return call.window.open(call.sent, ring.clock + since, put_window + way);
+  return call.window.open(call.sent, time_of_nodes(ring, call.sent), put_window + way);
 }
 
 std::uint64_t removal_window(const Call& call, const Ring& ring) {
@@ -61,19 +80,70 @@ void WritesInDoubt::on_start(Call& call) {
   write.id.low = 1;
   const auto found = entries_.find(whole_key_of(write));
   if (found == entries_.end()) return;
-  write.id = {.high = found->second.id.high, .low = found->second.id.low + 1};
-  call.window = found->second.window;
-  call.began = std::max(call.began, found->second.over);
+  const Entry& entry = found->second;
+  const bool is_same = entry.fingerprint == fingerprint_of(write.write);
+  write.named = {.taken = {.name = entry.name},
+                 .has_one_effect = is_same,
+                 .is_retry = is_same && entry.name.stamp == 0};
+  if (!is_same) write.named.taken.name.repetition = 0;
+  write.id = {.high = entry.id.high, .low = entry.id.low + (write.named.is_retry ? 0 : 1)};
+  call.window = entry.window;
+  call.began = std::max(call.began, entry.over);
   entries_.erase(found);
 }
 
-void WritesInDoubt::on_failed(const Call& call) {
+void WritesInDoubt::on_send(Call& call, const Bucket& bucket, const Ring& ring, Random& random) {
+  if (!replaces_in_doubt(call) || bucket.is_linearizable() || bucket.is_staging()) return;
+  auto& write = std::get<WriteCall>(call.request);
+  const Key& key = write.write.key;
+  const wire::Put put{.key = {bucket.id, key.partition_key, key.sort_key},
+                      .context = write.write.context.bytes(),
+                      .is_delete = write.write.is_delete};
+  if (write.id.low != 1 || write.named.has_one_effect || call.is_in_doubt ||
+      !are_names_known(ring) || !needs_name(put, bucket.resolver)) {
+    return;
+  }
+  write.named.has_one_effect = true;
+  if (names_ == nullptr) names_ = std::make_unique<WriteNames>(random.next());
+  const auto taken = names_->take(put.key, bucket.resolver, time_of_nodes(ring, call.sent));
+  if (!taken) return;
+  write.named.taken = *taken;
+  // The nodes' time was read a while ago, and its way to this client has taken time.
+  write.named.taken.name.is_rough = true;
+  if (taken->name.lane != 0) write.id.high = taken->name.request_high();
+}
+
+bool WritesInDoubt::drops_name(Call& call, const Error& error) {
+  if (error.reason != ErrorReason::not_repeatable || executed(error.code) != Executed::no ||
+      !replaces_in_doubt(call)) {
+    return false;
+  }
+  WriteNames::Taken& taken = std::get<WriteCall>(call.request).named.taken;
+  if (taken.name.stamp == 0 || call.is_in_doubt) return false;
+  names_->give_back(taken, false);
+  taken = {};
+  return true;
+}
+
+void WritesInDoubt::on_ended(Call& call) {
+  auto* write = std::get_if<WriteCall>(&call.request);
+  if (write != nullptr && names_ != nullptr) names_->give_back(write->named.taken, false);
+}
+
+void WritesInDoubt::on_failed(Call& call, const Error& error) {
   if (!replaces_in_doubt(call)) return;
-  const auto& write = std::get<WriteCall>(call.request);
-  const bool is_first = write.id.low == 1;
+  auto& write = std::get<WriteCall>(call.request);
+  const bool is_first = write.id.low == 1 && !write.named.is_retry;
   if (is_first && !call.is_in_doubt) return;
-  Entry entry{.id = write.id, .window = call.window, .over = call.began};
+  if (names_ != nullptr) names_->give_back(write.named.taken, true);
+  Entry entry{
+      .id = write.id, .window = call.window, .over = call.began, .name = write.named.taken.name};
+  const bool may_repeat = write.named.has_one_effect &&
+                          error.reason != ErrorReason::not_repeatable &&
+                          entry.name.repetition < repetitions_most;
+  if (may_repeat) entry.fingerprint = fingerprint_of(write.write);
   if (call.is_in_doubt) {
+    if (may_repeat && entry.name.stamp != 0) ++entry.name.repetition;
     // The clock of one node may be ahead, and that of another behind.
     entry.over = std::max<Instant>(entry.window.abandon(), call.sent) + 2 * limits::max_clock_skew;
     // A change of a register may wait at its owner until its deadline.

@@ -2,10 +2,13 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <string>
 #include <tuple>
 
 #include "base/env/clock.h"
+#include "base/random.h"
+#include "base/wire/write_names.h"
 #include "base/wire/write_window.h"
 #include "client/core/call.h"
 #include "client/core/connections/ring.h"
@@ -24,21 +27,33 @@ namespace coterie::client {
 /// Gives a write with Write::expires_ms the time to live that older nodes use instead.
 void set_time_to_live(Call& call, const Clock& clock);
 
+/// Returns true if all nodes give the attempts of a named write one effect.
+[[nodiscard]] bool are_names_known(const Ring& ring);
+
 /// Remembers the writes with PutOptions::replaces_in_doubt whose outcome is unknown, until the next
-/// such write of the same key takes their place. It holds at most limits::client_calls writes.
+/// such write of the same key repeats or replaces them. It holds at most limits::client_calls
+/// writes.
 class WritesInDoubt {
  public:
   /// Makes the call the next attempt of its key's write in doubt, if there is one. Call::began may
   /// then move into the future.
   void on_start(Call& call);
-  void on_failed(const Call& call);
+  /// Gives a first attempt its name. Call this before each attempt is encoded.
+  void on_send(Call& call, const Bucket& bucket, const Ring& ring, Random& random);
+  /// Returns true if an owner has refused the call's name. The call must then be sent again.
+  [[nodiscard]] bool drops_name(Call& call, const Error& error);
+  void on_failed(Call& call, const Error& error);
+  void on_ended(Call& call);
 
  private:
   struct Entry {
     RequestId id;
     WriteWindow window;
     Instant over;  // after this time, no owner begins the write
+    WriteName name = {};
+    std::uint64_t fingerprint = 0;  // of the write; 0 if even an equal write replaces it
   };
+  std::unique_ptr<WriteNames> names_;  // made at its first use
   std::multimap<std::tuple<std::string, Bytes, Bytes>, Entry, std::less<>> entries_;
 };
 

@@ -5,6 +5,8 @@
 
 #include "base/planted.h"
 #include "storage/merging/changes.h"
+#include "storage/merging/elements.h"
+#include "storage/records/attempt_traces.h"
 #include "storage/records/versions.h"
 
 namespace coterie::replica {
@@ -47,16 +49,42 @@ Result<void> check_expiry(const PartitionCopy& copy, const Record& record,
               "whether the key has expired; use another node, or try again later");
 }
 
+/// Adds the traces of this attempt, and those of the repetitions whose text it has dropped.
+void add_traces_of_change(Record& after, const Record& before, const MintRequest& request,
+                          Attempt attempt, Timestamp timestamp) {
+  // A first attempt that has changed nothing leaves the write to its repetition.
+  if (attempt != Attempt::first || after.siblings != before.siblings) {
+    add_traces(after.context, attempt, request);
+  }
+  const RequestId own = stored_id(attempt, request);
+  if (attempt == Attempt::repetition) {
+    // The copy of another write's expiry must stay if the first attempt returns.
+    for (Sibling& sibling : after.siblings) {
+      if (sibling.request == own && sibling.timestamp != timestamp) sibling.request = {};
+    }
+  }
+  if (count_traces(before.context) == 0) return;
+  for (const Sibling& old : before.siblings) {
+    const bool is_replaced_by_own = attempt == Attempt::repetition && old.request.high == own.high;
+    if (old.request.is_zero() || is_replaced_by_own ||
+        merging::element_of(old).kind != merging::ElementKind::text ||
+        std::ranges::binary_search(after.siblings, old.dot, {}, &Sibling::dot)) {
+      continue;
+    }
+    cover_attempts_of(after.context, before, old);
+  }
+}
+
 }  // namespace
 
 Result<Minted> mint_change(PartitionCopy& copy, BytesView key, const Record& before,
-                           const MintRequest& request, Timestamp timestamp) {
+                           const MintRequest& request, Attempt attempt, Timestamp timestamp) {
   const auto change = change_of(request);
   if (!change) return std::unexpected(change.error());
   const auto context = decode_context(key, request.context);
   if (!context) return std::unexpected(context.error());
   const bool is_repeatable = merging::is_repeatable(*change);
-  if (request.repeats_after_ms != 0 && !is_repeatable) {
+  if ((request.repeats_after_ms != 0 || attempt != Attempt::plain) && !is_repeatable) {
     return fail(ErrorCode::invalid_argument,
                 "this change cannot replace an earlier attempt; send it with is_retry instead");
   }
@@ -64,12 +92,13 @@ Result<Minted> mint_change(PartitionCopy& copy, BytesView key, const Record& bef
     return std::unexpected(known.error());
   const Dot first = copy.next_dot();
   if (auto fits = admits_remove(before, {}, first); !fits) return std::unexpected(fits.error());
-  merging::Draft draft(before,
-                       {.first = first,
-                        .timestamp = timestamp,
-                        .request = is_repeatable ? request.id : RequestId{},
-                        .is_repetition = request.repeats_after_ms != 0 && request.id.low > 1,
-                        .ends_own_chains = true});
+  merging::Draft draft(
+      before, {.first = first,
+               .timestamp = timestamp,
+               .request = is_repeatable ? stored_id(attempt, request) : RequestId{},
+               .is_repetition =
+                   request.repeats_after_ms != 0 && request.id.low > 1 && attempt != Attempt::done,
+               .ends_own_chains = true});
   const bool is_plain_put = !request.is_change && !request.is_delete;
   auto outcomes = merging::run(draft, *change,
                                {.now_ms = now_ms_of(request),
@@ -77,10 +106,15 @@ Result<Minted> mint_change(PartitionCopy& copy, BytesView key, const Record& bef
                                 .expires_ms = asked_expiry_of(request),
                                 .default_time_to_live_ms = request.default_time_to_live_ms,
                                 .replaces_expiry = is_plain_put});
-  if (!outcomes) return std::unexpected(outcomes.error());
-  const Dot last = draft.last_dot();
+  if (!outcomes) {
+    return std::unexpected(attempt == Attempt::done ? cannot_repeat("the key has changed since")
+                                                    : outcomes.error());
+  }
+  // A change that is done has only run for its outcomes.
+  const Dot last = attempt == Attempt::done ? first : draft.last_dot();
   while (copy.last_sequence() < last.sequence) (void)copy.next_dot();
-  Record after = draft.record();
+  Record after = attempt == Attempt::done ? remove(before, {}, first) : draft.record();
+  add_traces_of_change(after, before, request, attempt, timestamp);
   if (is_planted("context joined")) after.context.join(context->seen);
   Minted minted{.dot = last,
                 .timestamp = timestamp,
@@ -90,6 +124,7 @@ Result<Minted> mint_change(PartitionCopy& copy, BytesView key, const Record& bef
     minted.outcomes = *std::move(outcomes);
   } else {
     ClientContext next = context_after(after, *context, last, timestamp, Resolver::merge);
+    add_traces_for_writer(next.seen, attempt, request);
     name_write(next.seen, last);
     minted.context = encode_context(key, next);
   }

@@ -10,10 +10,12 @@
 #include "base/wire/backup.h"
 #include "base/wire/exact_context.h"
 #include "base/wire/write_window.h"
+#include "node/replica/attempts.h"
 #include "node/replica/merging_mint.h"
 #include "node/replica/purge.h"
 #include "storage/counts/weight.h"
 #include "storage/records/aliases.h"
+#include "storage/records/attempt_traces.h"
 #include "storage/records/versions.h"
 
 namespace coterie::replica {
@@ -42,7 +44,8 @@ Minted known(BytesView key, const Record& record, const ClientContext& seen, con
 }
 
 Result<Record> apply(const Record& before, const ClientContext& context, const MintRequest& request,
-                     const Dot& dot, Timestamp timestamp) {
+                     Attempt attempt, const Dot& dot, Timestamp timestamp) {
+  if (attempt == Attempt::done) return remove(before, {}, dot);
   if (request.is_delete && request.resolver == Resolver::siblings) {
     const Result<void> admitted = admits_remove(before, context.seen, dot);
     if (!admitted) return std::unexpected(admitted.error());
@@ -51,7 +54,7 @@ Result<Record> apply(const Record& before, const ClientContext& context, const M
   const Sibling write{.dot = dot,
                       .timestamp = timestamp,
                       .expires_ms = request.expires_ms,
-                      .request = request.id,
+                      .request = stored_id(attempt, request),
                       .is_delete = request.is_delete,
                       .value = request.is_delete ? BytesView{} : request.value};
   const Result<void> admitted = admits_put(before, context.seen, write, request.resolver);
@@ -62,7 +65,7 @@ Result<Record> apply(const Record& before, const ClientContext& context, const M
 /// Returns the alias for a put that leaves siblings. Other writes need none.
 std::optional<ActorId> alias_for(const PartitionCopy& copy, const Record& before,
                                  const VersionVector& seen, const MintRequest& request) {
-  const auto is_seen = [&seen](const Sibling& sibling) { return seen.covers(sibling.dot); };
+  const auto is_seen = [&seen](const Sibling& sibling) { return overwrites(seen, sibling); };
   if (request.resolver != Resolver::siblings || request.is_delete ||
       std::ranges::all_of(before.siblings, is_seen)) {
     return std::nullopt;
@@ -72,17 +75,20 @@ std::optional<ActorId> alias_for(const PartitionCopy& copy, const Record& before
 
 /// The part of mint() for buckets that do not merge.
 Result<Minted> mint_value(PartitionCopy& copy, BytesView key, const Record& before,
-                          const ClientContext& context, const MintRequest& request,
+                          const ClientContext& context, const MintRequest& request, Attempt attempt,
                           Timestamp timestamp) {
-  const std::optional<ActorId> alias = alias_for(copy, before, context.seen, request);
+  const std::optional<ActorId> alias =
+      attempt == Attempt::done ? std::nullopt : alias_for(copy, before, context.seen, request);
   const Dot dot{.actor = alias.value_or(copy.actor()), .sequence = copy.next_dot().sequence};
   if (highest_of_aliases(context.seen, copy.actor()) >= dot.sequence) {
     return std::unexpected(invented_context());
   }
-  const Result<Record> after = apply(before, context, request, dot, timestamp);
+  Result<Record> after = apply(before, context, request, attempt, dot, timestamp);
   if (!after) return std::unexpected(after.error());
+  add_traces(after->context, attempt, request);
   ClientContext next = context_after(*after, context, dot, timestamp);
   if (alias) next.seen.add(dot);
+  add_traces_for_writer(next.seen, attempt, request);
   name_write(next.seen, dot);
   Minted minted{.context = encode_context(key, next),
                 .dot = dot,
@@ -96,8 +102,11 @@ Result<Minted> mint_value(PartitionCopy& copy, BytesView key, const Record& befo
 /// attempts. These may be on an owner that is away.
 Result<ClientContext> replaced_by(const MintRequest& request, BytesView key) {
   Result<ClientContext> context = decode_context(key, request.context);
-  if (context) forget_named_writes(context->seen);
-  if (!context || request.repeats_after_ms == 0) return context;
+  if (!context) return context;
+  forget_named_writes(context->seen);
+  // The client has seen a repetition, whose first attempt may still lie somewhere.
+  context->greatest = std::max(context->greatest, end_of_windows(context->seen));
+  if (request.repeats_after_ms == 0 || request.name.repetition != 0) return context;
   if (request.repeats_after_ms >= limits::timestamp_most >> 16 || request.id.low > sequence_most) {
     return fail(ErrorCode::invalid_argument,
                 "the put repeats an attempt that cannot have been made: repeats_after_ms or the "
@@ -152,11 +161,34 @@ Result<Minted> restore(BytesView key, const Result<Record>& before, const MintRe
   return minted;
 }
 
+/// Returns the timestamp of a repetition in an lww bucket. That of the first attempt is higher.
+Timestamp repeated_at(const ClientContext& context, const MintRequest& request) {
+  return {std::max(request.name.stamp, context.greatest.value + room_for_exact_deletes)};
+}
+
+Timestamp timestamp_for(HybridClock& clock, const Record& before, const ClientContext& context,
+                        const MintRequest& request, Attempt attempt) {
+  if (request.resolver == Resolver::siblings || is_planted("lww loser")) {
+    return clock.make(request.now);
+  }
+  const Timestamp floor =
+      std::max({greatest_timestamp(before), context.greatest, end_of_windows(before.context)});
+  const bool is_repeated = attempt == Attempt::repetition || attempt == Attempt::done;
+  if (request.resolver == Resolver::merge) {
+    // An expiry that replaces the repetition's must also outrank that of the first attempt.
+    const Timestamp window_end{is_repeated ? request.repeats_after_ms << 16 | UINT16_MAX : 0};
+    return clock.make_above(request.now, std::max(floor, window_end));
+  }
+  if (is_repeated) return repeated_at(context, request);
+  const std::uint64_t stamp = is_planted("first attempt below stamp") ? 0 : request.name.stamp;
+  return clock.make_above(request.now, {std::max(floor.value + room_for_exact_deletes, stamp)});
+}
+
 /// The part of mint() for a client's write. A bad request is reported before a damaged `local`.
 Result<Minted> mint_over(PartitionCopy& copy, HybridClock& clock, BytesView key,
                          const Result<Record>& local, const MintRequest& asked) {
   const MintRequest request = is_exact(asked) ? without_mark(asked) : asked;
-  const Result<ClientContext> context = replaced_by(request, key);
+  Result<ClientContext> context = replaced_by(request, key);
   if (!context) return std::unexpected(context.error());
   if (!local) return fail(ErrorCode::corrupt, local.error().message);
   const Record& before = *local;
@@ -182,7 +214,7 @@ Result<Minted> mint_over(PartitionCopy& copy, HybridClock& clock, BytesView key,
   const auto is_old = [&](const Sibling& sibling) {
     const bool is_tied_tombstone =
         is_exact_lww && sibling.is_delete && sibling.timestamp == context->greatest;
-    return context->seen.covers(sibling.dot) || is_tied_tombstone ||
+    return overwrites(context->seen, sibling) || is_tied_tombstone ||
            (request.resolver == Resolver::lww && sibling.timestamp < context->greatest);
   };
   if (is_exact(asked) && !std::ranges::all_of(before.siblings, is_old)) {
@@ -191,26 +223,32 @@ Result<Minted> mint_over(PartitionCopy& copy, HybridClock& clock, BytesView key,
     }
     return fail(ErrorCode::refused, "the key was written after it was chosen for the delete");
   }
-  const Timestamp floor = std::max(greatest_timestamp(before), context->greatest);
-  const std::uint64_t room = request.resolver == Resolver::lww ? room_for_exact_deletes : 0;
-  Timestamp timestamp = request.resolver != Resolver::siblings && !is_planted("lww loser")
-                            ? clock.make_above(request.now, {floor.value + room})
-                            : clock.make(request.now);
-  if (is_exact_lww) timestamp = {floor.value + 1};
-  if (auto in_time = check_window(request.not_after_ms, timestamp.wall_ms());
+  const Result<Attempt> attempt = judge_attempt(before, request, repeated_at(*context, request));
+  if (!attempt) return std::unexpected(attempt.error());
+  // These attempts take the place of earlier ones that are here.
+  if (*attempt == Attempt::repetition || *attempt == Attempt::replacement) {
+    add_traces(context->seen, *attempt, request);
+  }
+  const Timestamp timestamp =
+      is_exact_lww ? Timestamp{std::max(greatest_timestamp(before), context->greatest).value + 1}
+                   : timestamp_for(clock, before, *context, request, *attempt);
+  // A repetition may keep an old timestamp.
+  const auto now_ms = static_cast<std::uint64_t>(request.now.time_since_epoch().count());
+  if (auto in_time = check_window(request.not_after_ms,
+                                  std::max(timestamp.wall_ms(), is_exact_lww ? 0 : now_ms));
       !in_time && !is_planted("late attempt")) {
     return std::unexpected(in_time.error());
   }
   if (request.resolver == Resolver::merge) {
-    return mint_change(copy, key, before, request, timestamp);
+    return mint_change(copy, key, before, request, *attempt, timestamp);
   }
-  return mint_value(copy, key, before, *context, request, timestamp);
+  return mint_value(copy, key, before, *context, request, *attempt, timestamp);
 }
 
 }  // namespace
 
 bool replaces_all(BytesView key, BytesView local, const MintRequest& request) {
-  if (request.is_restore || spreads_newer(request)) return false;
+  if (request.is_restore || spreads_newer(request) || request.name.repetition != 0) return false;
   if (is_exact(request)) return request.resolver != Resolver::merge;
   if (request.resolver == Resolver::merge) return is_planted("change from outline");
   const Result<ClientContext> context = decode_context(key, request.context);

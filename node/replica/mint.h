@@ -9,6 +9,7 @@
 #include "base/ids.h"
 #include "base/instant.h"
 #include "base/policy.h"
+#include "base/wire/write_names.h"
 #include "node/replica/partition_copy.h"
 #include "storage/records/record.h"
 #include "storage/records/record_counts.h"
@@ -39,6 +40,12 @@ struct MintRequest {
   std::uint64_t key_expires_ms = 0;  ///< if not 0, it counts instead of `time_to_live_ms`
   /// A change is refused if it would erase a value that has expired after this time.
   WallTime trusted_until = WallTime::max();
+  WriteName name = {};
+  /// True if an attempt with this `id` may have run. The request then succeeds only if the record
+  /// still has that attempt's value.
+  bool must_not_run = false;
+  /// The copy may have purged the traces of writes with a stamp up to this one.
+  Timestamp forgotten = {};
 };
 
 struct Minted {
@@ -82,6 +89,7 @@ struct Minted {
 /// - refused: only for a delete with wire::exact_context_mark.
 /// - wrong_type, overflow: only in a merging bucket.
 /// - expired: the put has missed its window (base/wire/write_window.h).
+/// - those of judge_attempt().
 /// - corrupt: the local record is damaged. The caller must report it, give the copy a new actor,
 ///   and answer `unsure` for this record from now on.
 [[nodiscard]] Result<Minted> mint(PartitionCopy& copy, HybridClock& clock, BytesView key,

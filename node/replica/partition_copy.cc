@@ -1,8 +1,10 @@
 #include "node/replica/partition_copy.h"
 
 #include <algorithm>
+#include <chrono>
 
 #include "base/check.h"
+#include "base/limits.h"
 #include "base/planted.h"
 #include "ring/transition/configuration.h"
 
@@ -26,6 +28,15 @@ void PartitionCopy::redraw(ActorId fresh) {
 void PartitionCopy::raise_configuration(ConfigurationNumber configuration) {
   check(configuration >= configuration_, "a fence never falls");
   configuration_ = configuration;
+}
+
+Timestamp PartitionCopy::forgotten(Instant now, WallTime wall) const {
+  if (generation_.value == 0) return {};
+  // The write's sender may have a clock that is ahead, and this node one that is behind.
+  const auto held = std::chrono::floor<std::chrono::milliseconds>(now - held_since_);
+  const auto unknown_ms = (wall - held + 2 * limits::max_clock_skew).time_since_epoch().count();
+  const Timestamp unknown{static_cast<std::uint64_t>(std::max<std::int64_t>(unknown_ms, 0)) << 16};
+  return std::max(forgotten_, unknown);
 }
 
 void PartitionCopy::raise_generation(Generation generation) {

@@ -1,9 +1,12 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 
 #include "base/error.h"
+#include "base/hlc.h"
 #include "base/ids.h"
+#include "base/instant.h"
 #include "base/policy.h"
 #include "base/wire/messages.h"
 #include "storage/records/record.h"
@@ -70,6 +73,12 @@ class PartitionCopy {
   [[nodiscard]] bool may_lack_data() const {
     return state_ != CopyState::full || is_in_doubt_ || must_catch_up();
   }
+  /// Returns the greatest stamp of a write whose traces a purge may have erased. `now` and `wall`
+  /// must be the same moment.
+  [[nodiscard]] Timestamp forgotten(Instant now, WallTime wall) const;
+  void note_forgotten(Timestamp stamp) { forgotten_ = std::max(forgotten_, stamp); }
+  /// The copy does not know what the purges before this time have erased.
+  void set_held_since(Instant since) { held_since_ = since; }
 
   /// These functions raise the copy's configuration number and purge generations in memory only.
   /// The numbers must never decrease, even after a crash, so make the new value durable in the
@@ -89,6 +98,8 @@ class PartitionCopy {
   ConfigurationNumber lost_votes_in_{0};
   Generation generation_;
   Generation purged_;
+  Timestamp forgotten_;
+  Instant held_since_;
   CopyState state_;
   bool is_in_doubt_ = false;
 };

@@ -9,6 +9,7 @@
 #include "base/planted.h"
 #include "node/replica/register_votes.h"
 #include "storage/counts/weight.h"
+#include "storage/records/attempt_traces.h"
 #include "storage/records/register_skim.h"
 #include "storage/records/versions.h"
 
@@ -26,8 +27,10 @@ bool is_merging_outline(const Record& record, Resolver resolver) {
 }
 
 bool needs_trim(const Record& record) {
-  return record.context.size() > limits::dead_actors_a_record &&
-         record.context.size() - trimmed(record).context.size() > limits::dead_actors_a_record;
+  if (record.context.size() <= limits::dead_actors_a_record) return false;
+  const std::size_t traces = count_traces(record.context);
+  const std::size_t dead = record.context.size() - trimmed(record).context.size();
+  return traces > limits::dead_traces_a_record || dead > traces + limits::dead_actors_a_record;
 }
 
 /// Leaves room to add a grace time, whatever time a client has stated.
@@ -39,11 +42,18 @@ WallTime expiry_time(std::uint64_t expires_ms, std::chrono::milliseconds grace =
   return expires_ms == 0 ? WallTime::max() : stored_time(expires_ms) + grace;
 }
 
+/// Until this time, only the record's traces stop the late first attempt of a repeated write.
+WallTime windows_closed(const Record& record) {
+  const Timestamp end = end_of_windows(record.context);
+  return end.value == 0 || is_planted("purge in window") ? WallTime()
+                                                         : stored_time(end.wall_ms() + 1);
+}
+
 /// Follows purgeable(). Not for merging buckets.
 WallTime versions_purge_time(const Record& record, Resolver resolver) {
-  if (needs_trim(record)) return {};
+  WallTime last = windows_closed(record);
+  if (needs_trim(record)) return last;
   if (!record.optional_fields.empty()) return WallTime::max();
-  WallTime last;
   for (const Sibling& sibling : record.siblings) {
     WallTime gone = expiry_time(sibling.expires_ms, limits::expired_before_purge);
     if (resolver == Resolver::lww && sibling.is_delete) {
@@ -83,6 +93,7 @@ WallTime register_purge_time(const Register& value, const EntrySummary& entries)
 }  // namespace
 
 std::optional<wire::Purging> purgeable(const Record& record, Resolver resolver, WallTime now) {
+  if (now < windows_closed(record)) return std::nullopt;
   const auto long_ago = long_before(now);
   const auto now_ms = static_cast<std::uint64_t>(now.time_since_epoch().count());
   const bool shows_nothing = std::ranges::all_of(record.siblings, [&](const Sibling& sibling) {
@@ -159,7 +170,7 @@ WallTime purge_time(const Record& record, Resolver resolver) {
 WallTime purge_time(const Record& record, Resolver resolver, WallTime now) {
   if (resolver != Resolver::merge) return versions_purge_time(record, resolver);
   // Without a write, only an expiry can bring new work.
-  WallTime next = WallTime::max();
+  WallTime next = windows_closed(record) > now ? windows_closed(record) : WallTime::max();
   for (const Sibling& sibling : record.siblings) {
     const WallTime gone = expiry_time(sibling.expires_ms, limits::expired_before_purge);
     if (gone >= now) next = std::min(next, gone);
@@ -213,7 +224,11 @@ Result<Purged> purge(const wire::PurgeEntry& entry, std::optional<BytesView> loc
   if (entry.what == wire::Purging::fold && !may_fold)
     return Purged{.outcome = PurgeOutcome::foldable};
   Purged out{.old_leaf_hash = leaf_hash(entry.key, digest_of_encoded(*local))};
+  if (entry.what == wire::Purging::erase || entry.what == wire::Purging::trim) {
+    out.forgotten = newest_trace(record->context);
+  }
   if (entry.what == wire::Purging::erase) {
+    if (resolver == Resolver::lww) out.forgotten = greatest_timestamp(*record);
     out.outcome = PurgeOutcome::erase;
     return out;
   }

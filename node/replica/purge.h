@@ -49,6 +49,8 @@ struct Purged {
   Bytes record;  ///< what remains of the record after the purge; set only for `rewrite`
   std::uint64_t old_leaf_hash = 0;
   std::uint64_t new_leaf_hash = 0;
+  /// The purge may erase the traces of writes with a stamp up to this one.
+  Timestamp forgotten = {};
 };
 
 /// Purges the local record as `entry` says, but only if the record has not changed since it was

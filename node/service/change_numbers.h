@@ -10,6 +10,7 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "base/limits.h"
+#include "base/wire/write_names.h"
 
 namespace coterie::service {
 
@@ -24,9 +25,11 @@ namespace coterie::service {
 class ChangeNumbers {
  public:
   /// `client` must be random, because it tells these changes from those of all other clients.
-  explicit ChangeNumbers(std::uint64_t client) : client_(client) {}
+  explicit ChangeNumbers(std::uint64_t client) : client_(client), write_names_(client) {}
 
   [[nodiscard]] std::uint64_t client() const { return client_; }
+  /// The writes to eventual buckets get names instead of numbers.
+  [[nodiscard]] WriteNames& write_names() { return write_names_; }
   /// Returns the sequence number for a new change of a register. Returns nullopt if an old change
   /// in the same group of keys is still unfinished and too many have started since. Their stored
   /// answers could otherwise fill the register, and leave no room to retry the old change.
@@ -65,6 +68,7 @@ class ChangeNumbers {
   }
 
   const std::uint64_t client_;
+  WriteNames write_names_;
   // Each change takes a lock three times. With one lock, the shards would wait for each other.
   mutable std::array<std::mutex, 64> mutexes_;
   std::vector<Group> groups_{group_count};

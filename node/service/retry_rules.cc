@@ -32,22 +32,38 @@ NextAttempt next_attempt(Error& error, RetryState& state, const FailedAttempt& f
     const bool is_step =
         state.steps_began && failed.turn_began + std::chrono::milliseconds(error.retry_after_ms) <
                                  *state.steps_began + limits::local_steps_time;
-    if (!failed.is_for_block && !is_step) return {};
+    if (!failed.is_for_block && !is_step) {
+      if (state.may_have_run) error.code = ErrorCode::unknown_outcome;
+      return {};
+    }
     if (failed.is_for_block && state.tries < limits::local_block_tries) {
       constexpr std::chrono::duration<std::uint32_t, std::milli> most = limits::local_try_time;
       state.began = failed.turn_began;
       error.retry_after_ms = std::min(error.retry_after_ms, most.count());
     }
   }
-  if (state.window.widen(error, failed.now)) error.retry_after_ms = 0;
-  Duration pause = std::max<Duration>(std::chrono::milliseconds(error.retry_after_ms),
-                                      local_backoff.doubled(state.tries));
-  if (executed(error.code) == Executed::unknown) {
-    if (failed.runs_once) {
+  if (error.reason == ErrorReason::not_repeatable) {
+    if (state.may_have_run || executed(error.code) == Executed::unknown) {
       error.code = ErrorCode::unknown_outcome;
       return {};
     }
-    if (!failed.is_apply) pause = std::max(pause, state.window.abandon() - failed.now);
+    state.may_have_name = false;
+    return {.when = NextAttempt::When::after_pause};
+  }
+  if (state.window.widen(error, failed.now)) {
+    error.retry_after_ms = 0;
+    state.name.is_rough = state.window.is_clock_behind();
+  }
+  Duration pause = std::max<Duration>(std::chrono::milliseconds(error.retry_after_ms),
+                                      local_backoff.doubled(state.tries));
+  if (executed(error.code) == Executed::unknown) {
+    if (failed.runs_once || state.name.repetition == repetitions_most) {
+      error.code = ErrorCode::unknown_outcome;
+      return {};
+    }
+    if (state.repeat == Repeat::by_name) ++state.name.repetition;
+    if (!failed.is_apply && state.repeat != Repeat::by_id)
+      pause = std::max(pause, state.window.abandon() - failed.now);
     state.may_have_run = !failed.only_reads;
     if (failed.only_reads) error.code = ErrorCode::unavailable;
   }

@@ -5,9 +5,19 @@
 
 #include "base/error.h"
 #include "base/instant.h"
+#include "base/wire/write_names.h"
 #include "base/wire/write_window.h"
 
 namespace coterie::service {
+
+/// How a put is sent again after an unknown outcome.
+enum class Repeat : std::uint8_t {
+  /// The next attempt runs anew, and replaces the others. This is for writes whose second run
+  /// cannot show, and for clusters with older nodes.
+  anew,
+  by_name,  ///< any owner takes the next attempt, and gives all attempts one effect
+  by_id,    ///< the next attempt has the same id, and only learns what became of the first
+};
 
 /// What a local client remembers about the attempts of one request.
 struct RetryState {
@@ -19,6 +29,9 @@ struct RetryState {
   /// This is the time at which the command's first step began.
   std::optional<Instant> steps_began;
   WriteWindow window;
+  Repeat repeat = Repeat::anew;
+  bool may_have_name = true;  ///< false after an owner has refused the put's name
+  WriteName name = {};
 };
 
 /// The circumstances in which an attempt has failed.

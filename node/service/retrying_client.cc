@@ -81,7 +81,11 @@ RetryingClient::RetryingClient(const Parts& parts, activity::Caller caller, std:
       delivery_(parts.clock, parts.timers, [this] { deliver(); }) {}
 
 RetryingClient::~RetryingClient() {
-  pending_.for_each([this](std::uint64_t id) { parts_.timers.cancel(pending_.find(id)->pause); });
+  pending_.for_each([this](std::uint64_t id) {
+    Pending& pending = *pending_.find(id);
+    parts_.timers.cancel(pending.pause);
+    if (write_names_ != nullptr) write_names_->give_back(pending.taken, true);
+  });
 }
 
 template <class Reply>
@@ -175,6 +179,7 @@ void RetryingClient::try_once(std::uint64_t id) {
     take_number(pending);
     if (pending.number == 0) return send({}, id, to_answer(no_room_for("changes of this key")));
   }
+  if (pending.plain && !pending.call.only_reads && !pending.may_have_run) choose_repeat(pending);
   const Call& call = pending.call;
   pending.followers = call.transaction_keys > 1 ? Followers::any_node : Followers::owner;
   if (!call.is_plain_read || call.until_revision != 0 || pending.tries > 1 ||
@@ -271,7 +276,8 @@ void RetryingClient::serve(std::uint64_t id, Pending& pending) {
           wire::header_bytes + (pending.plain ? pending.plain->bytes() : call.arguments.size()),
       .arrived = {.earliest = parts_.turns.waits_since(), .latest = now},
       .followers = pending.followers,
-      .is_repeatable = !pending.runs_once && pending.tries <= limits::local_put_moves,
+      .is_repeatable = !pending.runs_once && pending.repeat != Repeat::by_id &&
+                       pending.tries <= limits::local_put_moves,
       .is_metered = !is_background_ && !call.is_patient && !call.is_exempt,
       .is_admitted = std::exchange(pending.is_admitted, true) || call.is_admitted};
   if (!pending.plain) {
@@ -301,10 +307,63 @@ void RetryingClient::serve(std::uint64_t id, Pending& pending) {
   parts_.service.serve(from, write);
 }
 
-/// Gives an attempt of a put its id and its window. The id is new, because a retry may go to any
-/// owner, and only the owner that received the earlier attempt knows that attempt's id.
+WriteNames& RetryingClient::write_names() {
+  if (write_names_ == nullptr) {
+    if (shared_numbers_ == nullptr && own_numbers_ == nullptr)
+      own_numbers_ = std::make_unique<ChangeNumbers>(id_);
+    write_names_ = &(shared_numbers_ != nullptr ? *shared_numbers_ : *own_numbers_).write_names();
+  }
+  return *write_names_;
+}
+
+/// Decides how a put would be repeated, while none of its attempts is in doubt. A name leaves a
+/// trace in the record, so a put that this node coordinates does without one.
+void RetryingClient::choose_repeat(Pending& pending) {
+  if (pending.repeat == Repeat::by_name) {
+    if (pending.may_have_name) return;
+    write_names().give_back(pending.taken, false);
+    pending.name = {};
+  }
+  const auto& put = std::get<wire::Put>(pending.plain->request());
+  const Router& router = parts_.service.router();
+  const Bucket* bucket = parts_.service.epoch().bucket(put.key.bucket);
+  pending.repeat = Repeat::anew;
+  if (bucket == nullptr || bucket->holds_files() || pending.runs_once ||
+      !router.are_names_known() || !needs_name(put, bucket->resolver)) {
+    return;
+  }
+  pending.repeat = Repeat::by_id;
+  if (!pending.may_have_name || router.stays_here(*bucket, put.key.partition_key)) return;
+  if (const auto taken = write_names().take(put.key, bucket->resolver, parts_.service.wall_now())) {
+    pending.repeat = Repeat::by_name;
+    pending.taken = *taken;
+    pending.name = taken->name;
+    pending.name.is_rough = pending.window.is_clock_behind();
+  }
+}
+
+/// Under last write wins, the stamp of a client's next write must be above what it has seen.
+void RetryingClient::observe_times(const AnyReply& reply) {
+  const WallTime now = parts_.service.wall_now();
+  if (const auto* put = std::get_if<wire::PutReply>(&reply)) {
+    write_names_->observe({put->timestamp}, now);
+  } else if (const auto* got = std::get_if<wire::GetReply>(&reply)) {
+    for (const auto& sibling : got->siblings) write_names_->observe(sibling.timestamp, now);
+  }
+}
+
+/// Gives an attempt of a put its id, its name and its window. The id is new if the attempt may go
+/// to any owner, because only the owner that received the earlier attempt knows that attempt's id.
 void RetryingClient::name_attempt(wire::Put& put, Pending& pending, Duration patience) const {
   put.id.low = pending.tries;
+  if (pending.repeat == Repeat::by_name) {
+    pending.name.add_to(put);
+    if (put.lane != 0) put.id.high = pending.name.request_high();
+  } else if (pending.repeat == Repeat::by_id && pending.may_have_run) {
+    put.id = pending.put_id;
+    put.is_retry = true;
+  }
+  pending.put_id = put.id;
   WriteWindow& window = pending.window;
   // A block of a file never changes, and the sweep erases one that arrives after its file is gone.
   if (holds_files(parts_.service.epoch(), put.key.bucket)) return;
@@ -375,6 +434,7 @@ void RetryingClient::on_error(std::uint64_t id, Error error) {
        .is_bucket_deleted = parts_.service.epoch().was_deleted(bucket_of(pending)),
        .may_need_lost_nodes = is_floored && !parts_.service.quorums().lost(now).empty()});
   if (next.when == NextAttempt::When::never) return finish(id, std::unexpected(std::move(error)));
+  if (pending.name.repetition != 0) write_names_->give_back(pending.taken, true);
   if (next.when == NextAttempt::When::now_at_coordinator) {
     follower_pause_of(call) = parts_.turns.began() + limits::register_guest_pause;
     return try_once(id);
@@ -392,6 +452,10 @@ void RetryingClient::finish(std::uint64_t id, Result<AnyReply> reply) {
   Call call = std::move(pending.call);
   auto then = std::move(pending.then);
   pending.plain.reset();
+  if (write_names_ != nullptr) {
+    write_names_->give_back(pending.taken, false);
+    if (reply) observe_times(*reply);
+  }
   if (pending.number != 0) pending.numbers->finish(pending.number);
   pending_.release(id);
   if (Fallback* fallback = call.fallback; !reply && fallback != nullptr &&

@@ -82,6 +82,8 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
     // It is 0 until `numbers` assigns it, and stays 0 for other requests.
     std::uint64_t number = 0;
     ChangeNumbers* numbers = nullptr;
+    WriteNames::Taken taken;   // the lane of a put with a name
+    RequestId put_id;          // of the put's last attempt
     bool takes_turns = false;  // true if its retries wait in turn_queue_
     bool has_turn = false;
     Instant overloaded_until = {};          // the value of overloaded_until_ when its turn began
@@ -121,7 +123,10 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   /// (`was_light`), two reads begin.
   void end_turn(Pending& pending, bool was_light);
   void serve(std::uint64_t id, Pending& pending);
+  void choose_repeat(Pending& pending);
   void name_attempt(wire::Put& put, Pending& pending, Duration patience) const;
+  [[nodiscard]] WriteNames& write_names();
+  void observe_times(const AnyReply& reply);
   /// Returns the time until Call::not_after_ms.
   [[nodiscard]] Duration time_left(const Call& call) const;
   [[nodiscard]] Instant& follower_pause_of(const Call& call);
@@ -135,6 +140,7 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   ProtocolId protocol_;
   Random put_names_;  // draws RequestId::high for each put; `low` counts its attempts
   std::uint64_t id_;
+  WriteNames* write_names_ = nullptr;              // null until a put needs a name
   const registers::Function* function_ = nullptr;  // saves the lookup if a function repeats
   std::shared_ptr<ChangeNumbers> shared_numbers_;
   std::unique_ptr<ChangeNumbers> own_numbers_;  // made at its first use

@@ -81,6 +81,19 @@ template Result<void> Router::prepare_forward(Place&, wire::Put&);
 template Result<void> Router::prepare_forward(Place&, wire::Scan&);
 template Result<void> Router::prepare_forward(Place&, wire::Apply&);
 
+void Router::set_view(std::shared_ptr<const RingView> view) {
+  view_ = std::move(view);
+  are_names_known_ = std::ranges::none_of(view_->peers, [this](const PeerView& peer) {
+    return peer.meta.shards != 0 && (peer.meta.features & wire::write_names_feature) == 0 &&
+           view_->epoch->member(peer.node) != nullptr;
+  });
+}
+
+bool Router::stays_here(const Bucket& bucket, BytesView partition_key) const {
+  const PartitionId partition = partition_of(bucket, partition_key);
+  return view_->epoch->change(partition) == nullptr && parts_.placements.owns(partition, false);
+}
+
 bool Router::may_leave_owner(const AnyRequest& request, PartitionId partition) {
   Placements& placements = parts_.placements;
   if (!placements.has_ready_owner(partition)) return false;

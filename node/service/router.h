@@ -41,7 +41,7 @@ class Router {
   };
 
   explicit Router(const Parts& parts) : parts_(parts) {}
-  void set_view(std::shared_ptr<const RingView> view) { view_ = std::move(view); }
+  void set_view(std::shared_ptr<const RingView> view);
 
   /// Fails if the bucket is unknown, is not of this `kind`, or does not allow the request.
   [[nodiscard]] Result<Place> find(const wire::Key& key, wire::Sloppy sloppy, Counted counted,
@@ -67,6 +67,10 @@ class Router {
   /// for the way there.
   template <class Request>
   [[nodiscard]] Result<void> prepare_forward(Place& place, Request& request);
+  /// Returns false while a member runs a release that ignores the names of writes.
+  [[nodiscard]] bool are_names_known() const { return are_names_known_; }
+  /// Returns true if every attempt of a put in this bucket is likely to run on this node.
+  [[nodiscard]] bool stays_here(const Bucket& bucket, BytesView partition_key) const;
   /// Returns true if a request may leave a silent owner, and another owner is likely to answer.
   [[nodiscard]] bool may_leave_owner(const AnyRequest& request, PartitionId partition);
 
@@ -83,6 +87,7 @@ class Router {
 
   Parts parts_;
   std::shared_ptr<const RingView> view_;
+  bool are_names_known_ = false;
 };
 
 }  // namespace coterie::service

@@ -370,7 +370,8 @@ bool Service::is_ours(const Incoming& in, const Place& place, const Request& req
 template <class Request>
 void Service::forward(const Incoming& in, Place place, Request request) {
   if constexpr (std::is_same_v<Request, wire::Put>) {
-    if (parts_.coordinator.remembers(request.id, now())) {
+    // Another owner never runs a retry, but confirms it if it has the value.
+    if (!request.is_retry && parts_.coordinator.remembers(request.id, now())) {
       return refuse(in, {.code = ErrorCode::unknown_outcome,
                          .message = "this node began the write, but does not own the key any more; "
                                     "read the key to see the result"});

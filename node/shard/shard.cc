@@ -349,7 +349,7 @@ void Shard::set_view(std::shared_ptr<const RingView> view) {
     derived_.indexes.set_epoch(view_->epoch);
     derived_.feeds.set_epoch(view_->epoch);
     snapshots_.set_epoch(view_->epoch);
-    replicas_.set_epoch(view_->epoch, options_.node, options_.shard, options_.shards);
+    replicas_.set_epoch(view_->epoch, options_.node, options_.shard, options_.shards, clock_.now());
   }
   upkeep_.set_view(view_);
   if (connections_.is_attached()) {

@@ -6,6 +6,7 @@
 
 #include "base/planted.h"
 #include "base/wire/merging.h"
+#include "storage/records/versions.h"
 
 namespace coterie::merging {
 namespace {
@@ -82,7 +83,7 @@ Cell seen_part(const Cell& cell, const VersionVector& seen) {
     const bool is_tally = element.kind == ElementKind::share || element.kind == ElementKind::cancel;
     const bool stays = is_tally
                            ? std::ranges::binary_search(staying, tally_of(element).chain)
-                           : !is_of_counter(element.kind) && !seen.covers(element.sibling->dot);
+                           : !is_of_counter(element.kind) && !overwrites(seen, *element.sibling);
     if (!stays) out.push_back(element);
   }
   return out;

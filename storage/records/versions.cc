@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/planted.h"
+#include "storage/records/attempt_traces.h"
 
 namespace coterie {
 namespace {
@@ -28,11 +29,6 @@ class HeldDots {
   const Sibling* at_;
   const Sibling* end_;
 };
-
-bool overwrites(const VersionVector& context, const Sibling& sibling) {
-  return context.covers(sibling.dot) ||
-         (sibling.request.low != 0 && context.covers(dot_of_attempt(sibling.request)));
-}
 
 /// In an lww bucket the sibling with the greatest rank wins.
 std::tuple<Timestamp, Dot> rank(const Sibling& sibling) {
@@ -127,6 +123,11 @@ Error invented_context() {
 Dot dot_of_attempt(RequestId attempt) {
   // Clients may use small ids, and a restore uses small actors. The constant keeps them apart.
   return {.actor = ActorId{attempt.high ^ 0x9e3779b97f4a7c15U}, .sequence = attempt.low};
+}
+
+bool overwrites(const VersionVector& context, const Sibling& sibling) {
+  return context.covers(sibling.dot) ||
+         (sibling.request.low != 0 && context.covers(dot_of_attempt(sibling.request)));
 }
 
 Record put(const Record& record, const VersionVector& seen, const Sibling& write,
@@ -240,7 +241,7 @@ ClientContext context_after(const Record& after, const ClientContext& before, co
     if (sibling.is_delete && sibling.timestamp == Timestamp{}) return false;
     return sibling.dot.actor != dot.actor || sibling.timestamp != timestamp;
   });
-  return {.seen = hides_unseen ? before.seen : after.context,
+  return {.seen = hides_unseen ? before.seen : seen_by_reader(after),
           .greatest = std::max(before.greatest, timestamp)};
 }
 

@@ -18,6 +18,8 @@ namespace coterie {
 /// Returns the dot that stands for an attempt of a write, whatever dot its owner has minted. A
 /// context that covers this dot overwrites the attempt's value, even if it has never seen it.
 [[nodiscard]] Dot dot_of_attempt(RequestId attempt);
+/// Returns true if the context covers the sibling's dot, or the dot of its attempt.
+[[nodiscard]] bool overwrites(const VersionVector& context, const Sibling& sibling);
 
 /// Returns the record after a put: `write` replaces the siblings that `seen` covers. Requirements:
 /// - The write's dot is new.

@@ -238,3 +238,22 @@ foreach bug, cases : {
 }
   plants += [['unit explore merging', bug, explore_merging, ['--abort-after=1', '--test-case=' + cases]]]
 endforeach
+
+# The attempts of a repeated put.
+explore_repetitions = executable('explore_repetitions', 'repetitions_test.cc',
+  implicit_include_directories: false, override_options: unit_options,
+  dependencies: [unit_main, coordinator, replica])
+test('unit explore repetitions', explore_repetitions, timeout: 900)
+foreach bug, cases : {
+  'first attempt without trace': '*repeated twice*',
+  'first attempt stays': '*repeated twice*',
+  'repetition after purge': '*repeated twice*',
+  'first attempt after repetition': '*clocks are wrong',
+  'first attempt below stamp': '*clocks are wrong',
+  'no trace of the window': '*clocks are wrong',
+  'purge in window': '*clocks are wrong',
+  'one lane for all': 'another put*',
+  'lane used after doubt': 'another put*',
+}
+  plants += [['unit explore repetitions', bug, explore_repetitions, ['--abort-after=1', '--test-case=' + cases]]]
+endforeach

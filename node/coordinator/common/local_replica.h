@@ -93,6 +93,8 @@ struct LocalPut {
   std::uint64_t default_time_to_live_ms = 0;  ///< the bucket's; used only if it merges
   SeenRecord seen = {};                       ///< is merged into the local record first
   WallTime trusted_until = WallTime::max();   ///< as in Now
+  Instant time = {};                          ///< the same moment as `now`
+  bool must_not_run = false;                  ///< as in replica::MintRequest
 };
 
 /// What this node knows about a key for a session (docs/internals/sessions.md).

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "storage/merging/values.h"
+#include "storage/records/attempt_traces.h"
 #include "storage/records/versions.h"
 
 namespace coterie::coordinator {
@@ -47,7 +48,8 @@ wire::SiblingViews backed_up(const Record& record, Resolver resolver, WallTime n
 }
 
 Bytes context_of(BytesView key, const Record& record) {
-  return encode_context(key, {.seen = record.context, .greatest = greatest_timestamp(record)});
+  return encode_context(key,
+                        {.seen = seen_by_reader(record), .greatest = greatest_timestamp(record)});
 }
 
 Bytes context_of_read(BytesView key, const Record& record, Resolver resolver, const Now& now) {
@@ -55,14 +57,17 @@ Bytes context_of_read(BytesView key, const Record& record, Resolver resolver, co
     return context_of(key, record);
   }
   ClientContext out{.seen = {}, .greatest = greatest_timestamp(record)};
-  for (const auto& [actor, sequence] : record.context.entries()) {
+  const VersionVector all = seen_by_reader(record);
+  for (const auto& [actor, sequence] : all.entries()) {
     Dot last{.actor = actor, .sequence = sequence};
     for (const Sibling& sibling : record.siblings) {
       const bool is_hidden =
           std::cmp_greater(sibling.expires_ms, now.trusted_until.time_since_epoch().count()) &&
           std::cmp_less_equal(sibling.expires_ms, now.wall.time_since_epoch().count());
-      if (is_hidden && sibling.dot.actor == last.actor)
+      if (!is_hidden) continue;
+      if (sibling.dot.actor == actor)
         last.sequence = std::min(last.sequence, sibling.dot.sequence - 1);
+      if (dot_of_attempt(sibling.request).actor == actor) last.sequence = 0;
     }
     if (last.sequence != 0) out.seen.add(last);
   }

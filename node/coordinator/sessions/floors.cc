@@ -7,6 +7,7 @@
 #include "base/limits.h"
 #include "base/planted.h"
 #include "base/session/limits.h"
+#include "storage/records/attempt_traces.h"
 
 namespace coterie::coordinator {
 
@@ -29,9 +30,10 @@ SmallVector<session::FloorDot, 2> floor_dots(const Record& record, Resolver reso
     return {{winner.actor.value, winner.sequence}};
   }
   SmallVector<session::FloorDot, 2> dots;
-  if (record.context.size() > limits::session_dots_a_floor) return dots;
-  for (const auto& [actor, sequence] : record.context.entries()) {
-    dots.push_back({actor.value, sequence});
+  if (record.context.size() - count_traces(record.context) > limits::session_dots_a_floor)
+    return dots;
+  for (const VersionVector::Entry& entry : record.context.entries()) {
+    if (!is_trace(entry)) dots.push_back({entry.first.value, entry.second});
   }
   return dots;
 }
@@ -60,7 +62,8 @@ Result<Floors> Floors::decode(BytesView demand, BytesView key, BytesView context
   }
   const auto seen = decode_context(key, context);
   if (!seen) return std::unexpected(seen.error());
-  floors.context_ = {.seen = with_named_writes(seen->seen), .greatest = seen->greatest};
+  floors.context_ = {.seen = with_named_writes(without_traces(seen->seen)),
+                     .greatest = seen->greatest};
   return floors;
 }
 

@@ -1,11 +1,13 @@
 #include "node/coordinator/writes/puts.h"
 
 #include <algorithm>
+#include <chrono>
 #include <string>
 #include <utility>
 
 #include "base/hash.h"
 #include "base/spare_buffers.h"
+#include "base/wire/write_names.h"
 #include "node/coordinator/common/asked_quorum.h"
 #include "node/coordinator/sessions/floors.h"
 #include "storage/records/aliases.h"
@@ -15,6 +17,8 @@ namespace coterie::coordinator {
 namespace {
 
 constexpr std::uint32_t hints_full_retry_ms = 1000;
+/// A retry that takes longer than this to reach its owner usually misses its window.
+constexpr auto retry_on_its_way = std::chrono::seconds(2);
 
 Durability durability_of(const wire::Put& put, const Bucket& bucket) {
   if (put.durability == wire::Durability::bucket_default) return bucket.durability;
@@ -73,7 +77,8 @@ Error too_few_in_reach(Needed w, const Placement& placement, const Owners& owner
 /// Converts an error from the local copy into one that tells the client that the put was not
 /// executed. Error codes such as `io` and `closed` would wrongly imply that the outcome is unknown.
 Error not_executed(Error error) {
-  if (executed(error.code) == Executed::no) return error;
+  if (executed(error.code) == Executed::no || error.reason == ErrorReason::not_repeatable)
+    return error;
   return {.code = ErrorCode::unavailable,
           .message = "this node cannot store the write (" + error.message +
                      "); nothing was executed; ask another owner",
@@ -162,6 +167,14 @@ void Puts::start(const Start& start, const Now& now) {
   mint(start, owners, w, now);
 }
 
+/// Returns true if an earlier attempt with this put's id may have run, although the id is unknown.
+bool Puts::may_be_forgotten(const Start& start, Instant now) const {
+  if (start.put.is_retry) return !start.put.is_change;  // ReadingPuts has judged a change
+  if (start.put.age_ms == 0 || !needs_name(start.put, start.bucket.resolver)) return false;
+  const Instant sent = now - std::chrono::milliseconds(start.put.age_ms) - retry_on_its_way;
+  return memory_.has_dropped_after(sent + limits::request_id_memory);
+}
+
 void Puts::mint(const Start& start, const Owners& owners, Needed w, const Now& now) {
   RunningPut* put = begin(start, owners, w, now);
   if (put == nullptr) return refuse(start, too_many_puts());
@@ -178,7 +191,9 @@ void Puts::mint(const Start& start, const Owners& owners, Needed w, const Now& n
        .is_restore = start.bucket.is_staging(),
        .default_time_to_live_ms = static_cast<std::uint64_t>(start.bucket.default_ttl.count()),
        .seen = start.seen,
-       .trusted_until = now.trusted_until},
+       .trusted_until = now.trusted_until,
+       .time = now.time,
+       .must_not_run = may_be_forgotten(start, now.time)},
       put->own_vote_tag());
   if (!minted) {
     replication_.discard(*put);
@@ -324,6 +339,7 @@ RunningPut* Puts::begin(const Start& start, const Owners& owners, Needed w, cons
   put->durability = durability_of(start.put, start.bucket);
   put->is_weak = w.is_below(w_of(transition::quorums_of(start.bucket), owners));
   put->wants_evidence = start.put.want_evidence;
+  put->has_stamp = start.put.stamp != 0;
   put->receipt.reset();
   put->digest = 0;
   return put;

@@ -35,6 +35,7 @@ class Puts {
   [[nodiscard]] const Replication& replication() const { return replication_; }
 
  private:
+  [[nodiscard]] bool may_be_forgotten(const Start& start, Instant now) const;
   void mint(const Start& start, const Owners& owners, transition::Needed w, const Now& now);
   void try_again(const Start& start, const Owners& owners, transition::Needed w,
                  RequestMemory::Entry& known, const Now& now);

@@ -302,6 +302,7 @@ void Replication::answer(const RunningPut& put, ClientHandle client, bool is_wea
   wire::PutReply reply{
       .context = put.context, .siblings = put.siblings, .weak = is_weak, .outcomes = put.outcomes};
   if (is_weak) ++parts_.counters.weak;
+  if (put.has_stamp) reply.timestamp = put.timestamp.value;
   reply.stand_ins = std::max(put.stand_ins(), put.stand_ins_known);
   if (put.wants_evidence) {
     for (const std::uint8_t place : EachPlace(put.votes.in(Vote::yes)&put.owners.all())) {

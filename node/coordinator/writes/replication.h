@@ -35,6 +35,7 @@ struct AskedPut {
   bool is_sloppy = false;
   bool is_weak = false;
   bool wants_evidence = false;
+  bool has_stamp = false;
   /// Only in a session. It names `own_site` as its holders until the put is answered.
   std::optional<session::Receipt> receipt;
   std::uint64_t digest = 0;  // of the minted record; only in a session

@@ -135,6 +135,7 @@ void RequestMemory::remove(const Place& place) {
 void RequestMemory::drop_oldest() {
   Place place;
   check(find_place(ring_[first_].id, place), "what is remembered can be found");
+  dropped_until_ = ring_[first_].until;
   first_ = (first_ + 1) % ring_.size();
   ++first_serial_;
   --count_;

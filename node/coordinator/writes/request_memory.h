@@ -50,6 +50,8 @@ class RequestMemory {
   [[nodiscard]] std::uint64_t serial_of(const Entry& entry) const;
   /// Returns the entry with this serial number without a search, or null if it is forgotten.
   [[nodiscard]] Entry* with_serial(std::uint64_t serial);
+  /// Returns true if a forgotten entry had an Entry::until after this time.
+  [[nodiscard]] bool has_dropped_after(Instant until) const { return dropped_until_ > until; }
   [[nodiscard]] std::size_t size() const { return count_; }
 
  private:
@@ -80,6 +82,7 @@ class RequestMemory {
   std::vector<Entry> ring_;  // a ring buffer; the oldest entry is at first_
   std::size_t first_ = 0;
   std::size_t count_ = 0;
+  Instant dropped_until_ = Instant::min();
   std::uint64_t first_serial_ = 1;  // the serial number of the oldest entry
   /// A hash table that finds the entry for a request id. If the bucket that an id hashes to is
   /// full, the id goes into the next bucket with room (linear probing). Invariant: all buckets that

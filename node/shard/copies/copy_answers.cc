@@ -80,7 +80,11 @@ Result<coordinator::LocalScan> to_coordinator(Result<CopyPage> answer, coordinat
       .dead_hash = answer->dead_hash};
 }
 
-replica::MintRequest mint_request(const coordinator::LocalPut& put, std::uint64_t minted_before) {
+replica::MintRequest mint_request(const coordinator::LocalPut& put, std::uint64_t minted_before,
+                                  Timestamp forgotten) {
+  WriteName name = WriteName::of(put.put);
+  // A session's write must beat all that the session has seen, whatever the clocks say.
+  name.is_rough |= !put.put.session.empty();
   return {.id = put.put.id,
           .context = put.put.context,
           .value = put.put.value,
@@ -96,7 +100,10 @@ replica::MintRequest mint_request(const coordinator::LocalPut& put, std::uint64_
           .time_to_live_ms = put.put.time_to_live_ms,
           .default_time_to_live_ms = put.default_time_to_live_ms,
           .key_expires_ms = put.put.expires_ms == 0 ? 0 : put.expires_ms,
-          .trusted_until = put.trusted_until};
+          .trusted_until = put.trusted_until,
+          .name = name,
+          .must_not_run = put.must_not_run,
+          .forgotten = forgotten};
 }
 
 Result<void> check_backlog(const Store& store) {

@@ -83,7 +83,7 @@ template <class Reply>
 /// Converts a put to the arguments for creating its dot with replica::mint(). `minted_before` is
 /// the last sequence number that the copy's actor is known to have used for the key.
 [[nodiscard]] replica::MintRequest mint_request(const coordinator::LocalPut& put,
-                                                std::uint64_t minted_before);
+                                                std::uint64_t minted_before, Timestamp forgotten);
 
 /// Returns `overloaded` if too many writes are already waiting for the disk.
 [[nodiscard]] Result<void> check_backlog(const Store& store);

@@ -175,6 +175,10 @@ Result<CopyPurges::Applied> CopyPurges::apply(const wire::PurgeApply& message, W
       return std::unexpected(appended.error());
     }
     records_.forget_minted(entry.key);
+    // A forged trace must not stop all later repetitions.
+    const auto limit_ms =
+        static_cast<std::uint64_t>((now + 4 * limits::max_clock_skew).time_since_epoch().count());
+    copy.note_forgotten(std::min(done->forgotten, Timestamp{limit_ms << 16}));
     ++(is_erased ? out.purged : out.trimmed);
   }
   counters_.purged_records += out.purged;

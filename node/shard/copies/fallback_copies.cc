@@ -136,7 +136,9 @@ Result<coordinator::LocalMinted> FallbackCopies::mint(const wire::ReplicaScope& 
       (local && names_later_dot(copy, put.key, *local))) {
     redraw(scope.partition);
   }
-  auto minted = replica::mint(copy, hybrid_clock_, put.key, local, mint_request(put, 0));
+  // A fallback does not know what the owners have purged.
+  const Timestamp forgotten{copy.generation().value == 0 ? 0 : UINT64_MAX};
+  auto minted = replica::mint(copy, hybrid_clock_, put.key, local, mint_request(put, 0, forgotten));
   if (!minted) return std::unexpected(minted.error());
   LogPosition position = held->rests_on;
   minted_ = minted->is_known ? Bytes(*local) : std::move(minted->record);

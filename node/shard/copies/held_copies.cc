@@ -24,7 +24,7 @@ HeldCopies::HeldCopies(Store& store, DurableGate& gate, Random random, std::uint
       left_(store, writer_, fences_) {}
 
 void HeldCopies::set_epoch(std::shared_ptr<const Epoch> epoch, NodeId self, ShardIndex shard,
-                           std::uint16_t shards) {
+                           std::uint16_t shards, Instant now) {
   const bool may_have_shrunk =
       epoch_ != nullptr && (epoch->replicas() < epoch_->replicas() ||
                             !std::ranges::equal(epoch->sites(), epoch_->sites()));
@@ -35,7 +35,7 @@ void HeldCopies::set_epoch(std::shared_ptr<const Epoch> epoch, NodeId self, Shar
   self_ = self;
   const auto damaged = store_.status().damaged;
   for (const auto partition : epoch_->partitions_held_by(self)) {
-    if (partition.value % shards == shard.value) hold(partition, damaged);
+    if (partition.value % shards == shard.value) hold(partition, damaged, now);
   }
   if (is_start && doubt_.exists(*epoch_)) {
     for (auto& [partition, copy] : copies_) copy.set_doubt(!doubt_.has_ended(partition));
@@ -181,7 +181,7 @@ void HeldCopies::on_fence_durable(PartitionId partition, ConfigurationNumber con
 }
 
 /// Makes sure that this node holds a copy of `partition`, which the epoch assigns to this node.
-void HeldCopies::hold(PartitionId partition, const std::vector<PartitionId>& damaged) {
+void HeldCopies::hold(PartitionId partition, const std::vector<PartitionId>& damaged, Instant now) {
   const auto* change = epoch_->owns(self_, partition) ? nullptr : epoch_->change(partition);
   const auto configuration = epoch_->configuration(partition);
   auto* copy = find(partition);
@@ -204,6 +204,7 @@ void HeldCopies::hold(PartitionId partition, const std::vector<PartitionId>& dam
     const ActorId actor{is_planted("kept actor") ? self_.low ^ partition.value : random_.next()};
     add(partition, actor, is_damaged);
     copy = find(partition);
+    copy->set_held_since(now);
   }
   left_.forget(partition);
   if (is_regained) gain(*copy, next, *change);

@@ -54,7 +54,7 @@ class HeldCopies {
   /// A copy whose log was damaged answers `unsure`. A copy that may have lost writes in a power
   /// failure answers `unsure` only for buckets with `interval` durability.
   void set_epoch(std::shared_ptr<const Epoch> epoch, NodeId self, ShardIndex shard,
-                 std::uint16_t shards);
+                 std::uint16_t shards, Instant now = {});
   [[nodiscard]] const Epoch& epoch() const { return *epoch_; }
   /// Makes all copies refuse requests. Call this when the store has stopped, because it is then
   /// unknown which data is durable.
@@ -209,7 +209,7 @@ class HeldCopies {
  private:
   void add(PartitionId partition, ActorId actor, bool is_damaged);
   void drop(PartitionId partition);
-  void hold(PartitionId partition, const std::vector<PartitionId>& damaged);
+  void hold(PartitionId partition, const std::vector<PartitionId>& damaged, Instant now);
   void gain(replica::PartitionCopy& copy, replica::FenceState& fence, const Change& change);
   Result<void> empty_to_fill(replica::PartitionCopy& copy);
   Result<void> pause_votes(replica::PartitionCopy& copy);

@@ -32,7 +32,9 @@ Result<coordinator::LocalMinted> LocalCopies::mint(const wire::ReplicaScope& sco
   if (put.resolver == Resolver::merge || !put.seen.record.empty()) {
     if (auto taken = take_seen(copy, put); !taken) return std::unexpected(taken.error());
   }
-  const auto request = mint_request(put, minted_keys_.sequence(put.key, copy.actor()));
+  const auto request =
+      mint_request(put, minted_keys_.sequence(put.key, copy.actor()),
+                   put.put.repetition == 0 ? Timestamp() : copy.forgotten(put.time, put.now));
   auto stored = put.resolver == Resolver::merge && !is_planted("change from outline")
                     ? store_.read(Space::records, put.key)
                     : store_.read_outline(put.key);

@@ -16,8 +16,8 @@ LocalReplicas::LocalReplicas(Store& store, DurableGate& gate,
       fallbacks_(store, gate, hints_, random.fork()) {}
 
 void LocalReplicas::set_epoch(const std::shared_ptr<const Epoch>& epoch, NodeId self,
-                              ShardIndex shard, std::uint16_t shards) {
-  held_.set_epoch(epoch, self, shard, shards);
+                              ShardIndex shard, std::uint16_t shards, Instant now) {
+  held_.set_epoch(epoch, self, shard, shards, now);
   fallbacks_.set_epoch(epoch, self);
   own_site_ = session::Holders::majority_in(site_in_ring(*epoch, self));
 }

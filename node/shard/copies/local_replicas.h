@@ -28,7 +28,7 @@ class LocalReplicas final : public coordinator::LocalReplica {
   /// Applies a new epoch, which says which partitions this shard serves as an owner or as a
   /// fallback.
   void set_epoch(const std::shared_ptr<const Epoch>& epoch, NodeId self, ShardIndex shard,
-                 std::uint16_t shards);
+                 std::uint16_t shards, Instant now = {});
   /// Makes this shard refuse all further requests for records. Call this when the store has
   /// stopped.
   void stop_serving(const std::string& why);

@@ -140,7 +140,8 @@ Bytes FakeCluster::ring_reply(const wire::RingRequest& request, std::size_t node
                              .liveness = liveness[i],
                              .shards = static_cast<std::uint16_t>(is_unheard[i] ? 0 : 2),
                              .client_address = addresses[i],
-                             .peer_address = {}});
+                             .peer_address = {},
+                             .features = member_features});
   }
   return wire::encode(reply, {});
 }

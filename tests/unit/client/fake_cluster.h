@@ -69,6 +69,7 @@ class FakeCluster final : public Transport {
                                              wire::Liveness::alive};
   std::array<bool, nodes> is_unheard{};  // the others do not know the node's address
   std::array<bool, nodes> is_deaf{};     // it accepts connections, but never answers
+  std::uint64_t member_features = 0;     // of each member in a ring reply
   std::array<bool, nodes> is_old{};      // its hello names no features
   std::shared_ptr<const Epoch> epoch;
   std::shared_ptr<const Epoch> other_cluster;  // if set, node 0 answers with this epoch

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "base/wire/feature_bits.h"
 #include "base/wire/write_window.h"
 #include "client/core/causes.h"
 #include "client/core/retry_rules.h"
@@ -353,6 +354,35 @@ TEST_CASE("a write replaces one in doubt only if asked to, and after that one's 
     CHECK((sent[i].put().id.high == id.high) == (i == 3));
   }
   CHECK(sent[3].put().id.low > id.low);
+}
+
+TEST_CASE("an equal write repeats one in doubt under its name, until a node cannot know") {
+  Bench bench;
+  bench.cluster.member_features = wire::own_features;
+  const auto& sent = bench.cluster.requests;
+  bench.cluster.answer = [&sent](const Request&) {
+    if (sent.size() == 1) return Answer::silence();
+    if (sent.size() > 2) return Answer::of(wire::PutReply{});
+    return Answer::of(wire::ErrorReply{.code = ErrorCode::unknown_outcome,
+                                       .reason = ErrorReason::not_repeatable});
+  };
+  const client::PutOptions hasty{.deadline = 100ms, .replaces_in_doubt = true};
+  REQUIRE(bench.put("k", "v", hasty).error().code == ErrorCode::unknown_outcome);
+  REQUIRE(bench.put("k", "v", hasty).error().reason == ErrorReason::not_repeatable);
+  REQUIRE(bench.put("k", "v", hasty));
+  REQUIRE(bench.put("k", "v", hasty));
+  REQUIRE(bench.put("k", "v"));
+  REQUIRE(sent.size() == 5);
+  const wire::Put first = sent[0].put();
+  CHECK((first.lane != 0 && first.id.high == WriteName::of(first).request_high()));
+  for (std::size_t i = 1; i < sent.size(); ++i) {
+    const wire::Put put = sent[i].put();
+    CHECK((put.stamp == first.stamp) == (i < 3));
+    CHECK((put.lane == first.lane) == (i < 3));
+    CHECK((put.repeats_after_ms != 0) == (i < 3));
+    CHECK(put.repetition == (i == 1 ? 1 : 0));
+  }
+  CHECK(sent[4].put().stamp == 0);
 }
 
 TEST_CASE("a call ends with unknown_outcome exactly if it may have written") {

@@ -76,7 +76,8 @@ Result<LocalMinted> Node::mint(const wire::ReplicaScope& scope, const LocalPut& 
                                                   .expires_ms = put.expires_ms,
                                                   .resolver = put.resolver,
                                                   .now = put.now,
-                                                  .is_change = put.put.is_change});
+                                                  .is_change = put.put.is_change,
+                                                  .must_not_run = put.must_not_run});
   if (!minted) return std::unexpected(minted.error());
   if (!minted->is_known) {
     records[Bytes(put.key)] = minted->record;
@@ -444,7 +445,8 @@ std::uint64_t Cluster::put(std::size_t at, BytesView key, BytesView value,
                               .want_evidence = options.want_evidence,
                               .is_change = options.is_change,
                               .is_retry = options.is_retry,
-                              .session = options.session},
+                              .session = options.session,
+                              .age_ms = options.age_ms},
                     now);
   });
 }

@@ -247,6 +247,7 @@ struct PutOptions {
   bool is_change = false;
   bool is_retry = false;
   BytesView session = {};
+  std::uint32_t age_ms = 0;
 };
 
 struct ApplyOptions {

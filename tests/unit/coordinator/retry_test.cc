@@ -150,6 +150,24 @@ TEST_CASE("requests are forgotten after five minutes, and the oldest beyond the 
   CHECK(minting.count == 5);
 }
 
+TEST_CASE("a retry does not run if its first attempt may have been forgotten") {
+  Cluster cluster(1, 1, 1);
+  cluster.nodes[0]->set_options({.remembered_requests = 1});
+  const RequestId lost{.high = 8, .low = 8};
+  const Bytes context = cluster.put_now(0, key, "v", {.id = id}).context;
+  CHECK(cluster.put_now(0, Cluster::key("other"), "v", {.id = {7, 7}}).is_ok());
+  // The value shows that the put has run.
+  CHECK(cluster.put_now(0, key, "v", {.id = id, .is_retry = true}).is_ok());
+  CHECK(cluster.put_now(0, key, "", {.context = context, .is_delete = true, .id = {9, 9}}).is_ok());
+  for (const PutOptions& retry :
+       {PutOptions{.id = id, .is_retry = true}, {.id = id, .age_ms = 5}}) {
+    CHECK(cluster.put_now(0, key, "v", retry).code() == ErrorCode::unknown_outcome);
+  }
+  // This first attempt is younger than all forgotten ids, so it has never arrived.
+  cluster.pass(10s);
+  CHECK(cluster.put_now(0, key, "w", {.id = lost, .age_ms = 5}).is_ok());
+}
+
 TEST_CASE("no more than a few tries of one put wait for it") {
   Cluster cluster(3, 2, 3);
   for (std::size_t i = 0; i < limits::clients_a_put; ++i) cluster.put(0, key, "v", {.id = id});

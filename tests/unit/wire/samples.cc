@@ -103,6 +103,16 @@ void add_client(std::vector<SampleFrame>& out) {
                                             .not_after_ms = 2000,
                                             .repeats_after_ms = 1000},
                                         envelope)});
+  out.push_back({"put_named", encode(Put{.id = {.high = 1, .low = 2},
+                                         .key = key(),
+                                         .repeats_after_ms = 1000,
+                                         .stamp = 64,
+                                         .lane = 7,
+                                         .repetition = 1,
+                                         .is_stamp_rough = true,
+                                         .age_ms = 30},
+                                     envelope)});
+  out.push_back({"put_reply_timestamp", encode(PutReply{.timestamp = 65}, envelope)});
   out.push_back({"ring_reply_clock", encode(RingReply{.clock_ms = 1000}, envelope)});
   const RingMember slow{
       .node = {.high = 1, .low = 2}, .client_address = {}, .peer_address = {}, .is_slow = true};

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <set>
@@ -9,6 +10,7 @@
 
 #include "base/limits.h"
 #include "base/wire/batch.h"
+#include "base/wire/feature_bits.h"
 #include "node/service/local_client_limits.h"
 #include "tests/unit/node/shard/shard_world.h"
 
@@ -39,6 +41,23 @@ struct LocalWorld : ShardWorld {
     store.sync();
     timers.advance({});
     return std::exchange(outcome, "");
+  }
+  /// Makes all members as new as this node.
+  void upgrade() {
+    auto upgraded = std::make_shared<RingView>(*view());
+    for (PeerView& each : upgraded->peers) each.meta.features = wire::own_features;
+    shard.set_view(upgraded);
+  }
+  /// Answers the put that this node has forwarded with `error`, and returns that put's body.
+  Bytes refuse_put(const wire::ErrorReply& error) {
+    const auto sent = std::ranges::find_if(
+        transport.sent, [](const auto& each) { return kind(each.second) == wire::Kind::put; });
+    REQUIRE(sent != transport.sent.end());
+    const auto [link, frame] = *sent;
+    transport.sent.clear();
+    hear(link, error, wire::decode_header(frame)->request_id);
+    timers.advance(limits::local_put_window + 10ms);
+    return frame.substr(wire::header_bytes);
   }
   void make_linearizable() {
     EpochContents contents = epoch->contents();
@@ -330,6 +349,36 @@ TEST_CASE("a put in doubt is repeated only after its window, and says what it re
     CHECK(puts_after(10ms) == 0);
     CHECK(world.failure == ErrorCode::unknown_outcome);
   }
+}
+
+TEST_CASE("a forwarded put keeps its name in a repetition, and the next put gets another lane") {
+  LocalWorld world(5);
+  world.upgrade();
+  const std::string name =
+      world.key_where([&](PartitionId id) { return !world.epoch->owns(node_id(1), id); });
+  const wire::ErrorReply doubt{.code = ErrorCode::unknown_outcome};
+  const wire::ErrorReply end{.code = ErrorCode::unknown_outcome,
+                             .reason = ErrorReason::not_repeatable};
+  const auto name_in = [](const Bytes& body) {
+    return WriteName::of(wire::decode<wire::Put>(body).value());
+  };
+  world.write(name, "v");
+  const WriteName first = name_in(world.refuse_put(doubt));
+  const WriteName second = name_in(world.refuse_put(end));
+  CHECK(world.failure == ErrorCode::unknown_outcome);
+  CHECK((first.stamp != 0 && first.lane != 0 && first.repetition == 0));
+  CHECK((second.stamp == first.stamp && second.lane == first.lane && second.repetition == 1));
+
+  world.write(name, "w");
+  const WriteName next = name_in(
+      world.refuse_put({.code = ErrorCode::refused, .reason = ErrorReason::not_repeatable}));
+  CHECK((next.stamp > first.stamp && next.lane != first.lane));
+  // The owner has refused that name. Without one, the put may only be asked for again.
+  const Bytes unnamed = world.refuse_put(doubt);
+  const Bytes retry = world.refuse_put(end);
+  CHECK(name_in(unnamed).stamp == 0);
+  CHECK(wire::decode<wire::Put>(retry)->is_retry);
+  CHECK(wire::decode<wire::Put>(retry)->id == wire::decode<wire::Put>(unnamed)->id);
 }
 
 TEST_CASE("a change of a register is refused after its window, when its answer may be forgotten") {

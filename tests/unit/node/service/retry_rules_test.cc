@@ -26,6 +26,8 @@ struct Past {
   Duration age{};
   std::optional<Duration> command_age = {};
   std::optional<Duration> window = {};  // the length of a window that has opened just now
+  service::Repeat repeat = service::Repeat::anew;
+  std::uint8_t repetition = 0;
 };
 struct Rule {
   std::string_view name;
@@ -50,6 +52,8 @@ std::string outcome_of(Rule rule) {
                             .may_have_run = past.may_have_run,
                             .is_admitted = true,
                             .began = now - past.age};
+  state.repeat = past.repeat;
+  state.name.repetition = past.repetition;
   if (past.command_age) state.steps_began = now - *past.command_age;
   if (past.window) (void)state.window.open(now, wall, *past.window);
   rule.failed.now = now;
@@ -63,6 +67,8 @@ std::string outcome_of(Rule rule) {
   if (next.is_shortened) out += ", shortened";
   if (state.may_have_run && !past.may_have_run) out += ", in doubt";
   if (state.window.abandoned_ms() != 0) out += ", abandoned";
+  if (state.name.repetition != past.repetition) out += ", repeated";
+  if (!state.may_have_name) out += ", without name";
   if (!state.is_admitted) out += ", not admitted";
   if (state.began == rule.failed.turn_began) out += ", new time";
   return out;
@@ -136,6 +142,22 @@ TEST_CASE("retry rules: an attempt may have been executed") {
   });
 }
 
+TEST_CASE("retry rules: all attempts of a put have one effect") {
+  const Past named{.window = 250ms, .repeat = service::Repeat::by_name};
+  const Past local{.window = 250ms, .repeat = service::Repeat::by_id};
+  const Past last{.repeat = service::Repeat::by_name, .repetition = repetitions_most};
+  const Error refusal{.code = refused, .reason = ErrorReason::not_repeatable};
+  const Error doubt{.code = unknown_outcome, .reason = ErrorReason::not_repeatable};
+  check_rules({
+      {"with a name", {closed}, named, {}, "252 ms, in doubt, abandoned, repeated"},
+      {"not executed", {unavailable}, named, {}, "2 ms"},
+      {"no number is left", {closed}, last, {}, "unknown_outcome"},
+      {"with its id", {unknown_outcome}, local, {}, "2 ms, in doubt"},
+      {"the name is refused", refusal, named, {}, "0 ms, without name"},
+      {"the owner cannot know", doubt, named, {}, "unknown_outcome"},
+  });
+}
+
 TEST_CASE("retry rules: a session may need the nodes that are lost") {
   const service::FailedAttempt lost{.may_need_lost_nodes = true};
   check_rules({
@@ -155,11 +177,11 @@ TEST_CASE("retry rules: a rate limit refuses the request") {
   const service::FailedAttempt block{.is_for_block = true};
   check_rules({
       {"a first request", rate_limit(10), {}, {}, "overloaded, not admitted"},
-      {"the doubt is not told",
+      {"a write in doubt",
        rate_limit(10),
        {.may_have_run = true},
        {},
-       "overloaded, not admitted"},
+       "unknown_outcome, not admitted"},
       {"a later step", rate_limit(1000), {.command_age = 4s}, {}, "1000 ms, not admitted"},
       {"a step too late", rate_limit(1001), {.command_age = 4s}, {}, "overloaded, not admitted"},
       {"a block",
