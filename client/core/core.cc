@@ -168,7 +168,7 @@ void ClientCore::start(Call::Request request, std::optional<std::chrono::millise
   call.request = std::move(request);
   call.began = now;
   set_time_to_live(call, env_.clock);
-  in_doubt_.on_start(call);
+  in_doubt_.on_start(call, changes_);
   call.deadline = call.began + time;
   bytes_ += call.bytes;
   if (!accepted) {
@@ -305,7 +305,7 @@ void ClientCore::expire(Call& call) {
 
 void ClientCore::finish(Call& call, Error error) {
   ++counters_.failed;
-  in_doubt_.on_failed(call, error);
+  in_doubt_.on_failed(call, error, changes_);
   error = with_outcome(call, causes_.explain(call, std::move(error)));
   if (error.code == ErrorCode::unknown_outcome) ++counters_.in_doubt;
   fail_with(take_out(call), std::move(error));

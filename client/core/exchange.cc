@@ -532,7 +532,7 @@ Bytes frame_of(Call& call, const Bucket& bucket, const Ring& ring, const Links& 
   if (!call.is_in_doubt) call.first_try = call.current;
   return encode_apply(call.request, bucket.id,
                       {.id = changes.id(call.change),
-                       .answered_through = changes.answered_through(),
+                       .answered_through = changes.answered_through(call.change),
                        .age_ms = age_ms_of(call, call.first_sent),
                        .follows_silence = follows_silence,
                        .not_after_ms = window()},

@@ -16,6 +16,8 @@ namespace {
 constexpr Duration put_window = std::chrono::seconds(1);
 constexpr Duration put_window_a_byte = std::chrono::microseconds(10);
 constexpr int put_window_latencies = 4;
+/// Nodes refuse an older retry of a change, because its register may have forgotten the answer.
+constexpr Duration register_retry_age = limits::register_outcome_kept / 2;
 
 bool replaces_in_doubt(const Call& call) {
   const auto* write = std::get_if<WriteCall>(&call.request);
@@ -74,7 +76,7 @@ void set_time_to_live(Call& call, const Clock& clock) {
   write->options.time_to_live = wire::time_to_live_until(write->write.expires_ms, clock.wall_now());
 }
 
-void WritesInDoubt::on_start(Call& call) {
+void WritesInDoubt::on_start(Call& call, ChangeNumbers& changes) {
   if (!replaces_in_doubt(call)) return;
   auto& write = std::get<WriteCall>(call.request);
   write.id.low = 1;
@@ -89,6 +91,12 @@ void WritesInDoubt::on_start(Call& call) {
   write.id = {.high = entry.id.high, .low = entry.id.low + (write.named.is_retry ? 0 : 1)};
   call.window = entry.window;
   call.began = std::max(call.began, entry.over);
+  if (is_same && !entry.change.is_zero()) {
+    changes.resume(entry.change);
+    call.change = entry.change.low;
+    call.first_sent = entry.first_sent;
+    call.is_in_doubt = true;
+  }
   entries_.erase(found);
 }
 
@@ -130,7 +138,7 @@ void WritesInDoubt::on_ended(Call& call) {
   if (write != nullptr && names_ != nullptr) names_->give_back(write->named.taken, false);
 }
 
-void WritesInDoubt::on_failed(Call& call, const Error& error) {
+void WritesInDoubt::on_failed(Call& call, Error& error, ChangeNumbers& changes) {
   if (!replaces_in_doubt(call)) return;
   auto& write = std::get<WriteCall>(call.request);
   const bool is_first = write.id.low == 1 && !write.named.is_retry;
@@ -138,10 +146,18 @@ void WritesInDoubt::on_failed(Call& call, const Error& error) {
   if (names_ != nullptr) names_->give_back(write.named.taken, true);
   Entry entry{
       .id = write.id, .window = call.window, .over = call.began, .name = write.named.taken.name};
-  const bool may_repeat = write.named.has_one_effect &&
+  const bool is_change_in_doubt = call.change != 0 && call.is_in_doubt;
+  if (is_change_in_doubt && call.sent - call.first_sent > register_retry_age) {
+    error.reason = ErrorReason::not_repeatable;
+  }
+  const bool may_repeat = (write.named.has_one_effect || is_change_in_doubt) &&
                           error.reason != ErrorReason::not_repeatable &&
                           entry.name.repetition < repetitions_most;
   if (may_repeat) entry.fingerprint = fingerprint_of(write.write);
+  if (may_repeat && is_change_in_doubt) {
+    entry.change = changes.suspend(call.change);
+    entry.first_sent = call.first_sent;
+  }
   if (call.is_in_doubt) {
     if (may_repeat && entry.name.stamp != 0) ++entry.name.repetition;
     // The clock of one node may be ahead, and that of another behind.

@@ -11,6 +11,7 @@
 #include "base/wire/write_names.h"
 #include "base/wire/write_window.h"
 #include "client/core/call.h"
+#include "client/core/change_numbers.h"
 #include "client/core/connections/ring.h"
 
 namespace coterie::client {
@@ -37,12 +38,13 @@ class WritesInDoubt {
  public:
   /// Makes the call the next attempt of its key's write in doubt, if there is one. Call::began may
   /// then move into the future.
-  void on_start(Call& call);
+  void on_start(Call& call, ChangeNumbers& changes);
   /// Gives a first attempt its name. Call this before each attempt is encoded.
   void on_send(Call& call, const Bucket& bucket, const Ring& ring, Random& random);
   /// Returns true if an owner has refused the call's name. The call must then be sent again.
   [[nodiscard]] bool drops_name(Call& call, const Error& error);
-  void on_failed(Call& call, const Error& error);
+  /// Gives `error` the reason `not_repeatable` if a register may have forgotten the write.
+  void on_failed(Call& call, Error& error, ChangeNumbers& changes);
   void on_ended(Call& call);
 
  private:
@@ -52,6 +54,8 @@ class WritesInDoubt {
     Instant over;  // after this time, no owner begins the write
     WriteName name = {};
     std::uint64_t fingerprint = 0;  // of the write; 0 if even an equal write replaces it
+    RequestId change = {};          // zero unless the bucket is linearizable
+    Instant first_sent = {};
   };
   std::unique_ptr<WriteNames> names_;  // made at its first use
   std::multimap<std::tuple<std::string, Bytes, Bytes>, Entry, std::less<>> entries_;

@@ -105,6 +105,47 @@ TEST_CASE("a refusal of the user does not clear the doubt about an earlier attem
   CHECK(bench.add("k").error().code == ErrorCode::unknown_outcome);
 }
 
+TEST_CASE("a repeated write keeps the number of its change while the register remembers it") {
+  Changes bench;
+  bool is_silent = true;
+  bench.cluster.answer = [&is_silent](const Request&) {
+    return is_silent ? Answer::silence() : applied();
+  };
+  const auto put = [&bench](const Bytes& value) {
+    std::optional<Result<client::PutResult>> got;
+    bench.core.write(client::Write::put_blind({"locks", "k"}, value),
+                     {.deadline = 100ms, .replaces_in_doubt = true},
+                     [&got](Result<client::PutResult> result) { got = std::move(result); });
+    REQUIRE(bench.time.run_until([&got] { return got.has_value(); }));
+    return *got;
+  };
+  const auto last = [&bench] { return apply_of(bench.cluster.requests.back()); };
+  REQUIRE(client::in_doubt(put("v").error()));
+  const RequestId first = last().id;
+  is_silent = false;
+  REQUIRE(bench.add("k"));
+  CHECK(last().id.high != first.high);  // so the register keeps the first answer
+  SUBCASE("the same write") {
+    REQUIRE(put("v"));
+    CHECK(last().id == first);
+    CHECK(last().age_ms != 0);
+    CHECK(last().answered_through < first.low);
+  }
+  SUBCASE("another write") {
+    REQUIRE(put("other"));
+    CHECK(last().id != first);
+  }
+  SUBCASE("too late") {
+    bench.time.pass(limits::register_outcome_kept);
+    bench.cluster.answer = [](const Request&) { return Answer::error(ErrorCode::unknown_outcome); };
+    CHECK(put("v").error().reason == ErrorReason::not_repeatable);
+    bench.cluster.answer = [](const Request&) { return applied(); };
+  }
+  REQUIRE(put("v"));
+  CHECK(last().id != first);
+  CHECK(last().answered_through == last().id.low - 1);
+}
+
 TEST_CASE("a late answer is ignored if the register may not remember it") {
   Changes bench;
   bench.cluster.answer = [&bench](const Request& request) {
