@@ -4,7 +4,9 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "tests/unit/client/fake_time.h"
@@ -44,6 +46,7 @@ class FakeStore final : public RecordCalls {
   WallTime written;
 
   [[nodiscard]] bool replaces_in_doubt() const override { return !has_old_nodes; }
+  [[nodiscard]] bool repeats_in_doubt(const std::string&) const override { return !has_old_nodes; }
   [[nodiscard]] bool is_merging(const std::string&) const override { return merges; }
   void get(client::Key key, bool asks_all, client::Callback<client::GetResult> done) override {
     ++gets;
@@ -62,7 +65,16 @@ class FakeStore final : public RecordCalls {
     if (write.context.is_empty()) ++blind_writes;
     calls_.push_back([this, write = std::move(write), time_to_live, done = std::move(done),
                       fate = next()]() mutable {
-      if (!fate.code || fate.is_done) {
+      const auto whole =
+          std::tuple(write.key.partition_key, write.value, Bytes(write.context.bytes()));
+      const bool is_known = done_in_doubt_.contains(whole) && !has_old_nodes;
+      // Another write of the key takes the place of one in doubt.
+      if (!is_known)
+        std::erase_if(done_in_doubt_, [&write](const auto& each) {
+          return std::get<0>(each) == write.key.partition_key;
+        });
+      if (fate.is_done) done_in_doubt_.insert(whole);
+      if (!is_known && (!fate.code || fate.is_done)) {
         auto& values = data[write.key.partition_key];
         if (!write.context.is_empty()) values.clear();
         values.push_back(write.value);
@@ -87,6 +99,7 @@ class FakeStore final : public RecordCalls {
     return fate;
   }
   std::vector<std::move_only_function<void()>> calls_;
+  std::set<std::tuple<Bytes, Bytes, Bytes>> done_in_doubt_;  // key, value and context
 };
 
 struct Fixture {
@@ -156,30 +169,108 @@ TEST_CASE("a write of unknown outcome is repeated, and leaves one value") {
     fixture.run(flow);
     CHECK(fixture.store.gets == 2);
   }
-  SUBCASE("it was done after the read, in a linearizable bucket") {
-    fixture.store.fates = {{ErrorCode::unknown_outcome}, {}, {ErrorCode::condition_failed}};
-    fixture.run(flow);
-    CHECK(fixture.store.gets == 2);
-  }
   SUBCASE("it had not") {
     fixture.store.fates = {{ErrorCode::unknown_outcome, false}};
     fixture.run(flow);
     CHECK(fixture.store.writes == 2);
-    // The second write replaces the value that the import has read.
-    CHECK(fixture.store.blind_writes == 1);
+    CHECK(fixture.store.gets == 0);
   }
-  SUBCASE("nor could it be read at first, nor written") {
+  SUBCASE("nor could it be written at first") {
     fixture.store.fates = {{ErrorCode::unknown_outcome, false},
                            {ErrorCode::unavailable},
-                           {},
                            {ErrorCode::unknown_outcome, true}};
     fixture.run(flow);
-    CHECK(fixture.store.writes == 3);
+    CHECK(fixture.store.writes == 4);
   }
   CHECK(fixture.store.data["k0"] == std::vector<Bytes>{"v0"});
   CHECK(flow.tally().good == 1);
   CHECK(flow.tally().settled == 1);
   CHECK(fixture.store.gets_from_all == (fixture.store.has_old_nodes ? 1 : 0));
+}
+
+TEST_CASE("an import brings back no value that was deleted while its write was in doubt") {
+  for (const bool keeps_siblings : {true, false}) {
+    CAPTURE(keeps_siblings);
+    Fixture fixture;
+    FakeStore& store = fixture.store;
+    fixture.add(1);
+    store.fates = {{ErrorCode::unknown_outcome, true}};
+    auto flow = import_flow({.keeps_siblings = keeps_siblings, .is_linearizable = !keeps_siblings},
+                            store, fixture.source(), fixture.time);
+    REQUIRE(flow.step());
+    store.answer_all();
+    REQUIRE(store.data.erase("k0") == 1);
+    fixture.run(flow);
+    CHECK(store.data["k0"].empty());
+    CHECK(flow.tally().good == 1);
+  }
+}
+
+TEST_CASE("an import names a record that the nodes cannot repeat, unless all owners show it") {
+  for (const std::string event : {"lost", "stored", "owner away"}) {
+    CAPTURE(event);
+    Fixture fixture;
+    fixture.add(1);
+    fixture.store.fates = {{ErrorCode::unknown_outcome, event != "lost"},
+                           {ErrorCode::unknown_outcome, false, ErrorReason::not_repeatable}};
+    if (event == "owner away") fixture.store.fates.push_back({ErrorCode::unavailable});
+    auto flow = import_flow({}, fixture.store, fixture.source(), fixture.time);
+    fixture.run(flow);
+    CHECK(fixture.store.writes == 2);
+    CHECK(flow.tally().good == (event == "stored" ? 1 : 0));
+    CHECK(flow.tally().unknown == 1 - flow.tally().good);
+    CHECK(flow.tally().complaints.size() == flow.tally().unknown);
+  }
+}
+
+TEST_CASE("an import sends no other record of a key whose write is in doubt") {
+  Fixture fixture;
+  fixture.records = {{.key = "k", .value = "a"}, {.key = "other"}, {.key = "k", .value = "b"}};
+  fixture.store.fates = {{ErrorCode::unknown_outcome, true}};
+  auto flow =
+      import_flow({.flow = {.in_flight = 2}}, fixture.store, fixture.source(), fixture.time);
+  fixture.run(flow);
+  CHECK(fixture.store.data["k"] == std::vector<Bytes>{"a", "b"});
+}
+
+TEST_CASE("an import repeats a counter only if all owners still have the old record") {
+  for (const std::string event : {"unchanged", "no record", "owner away"}) {
+    CAPTURE(event);
+    Fixture fixture;
+    FakeStore& store = fixture.store;
+    store.merges = true;
+    if (event == "no record") store.context = "";
+    fixture.records = {{.key = "k", .value = "5", .type = client::ValueType::counter}};
+    store.fates = {{}, {ErrorCode::unknown_outcome}, {}};
+    if (event == "owner away") store.fates.push_back({ErrorCode::unavailable});
+    auto flow = import_flow({.keeps_siblings = false}, store, fixture.source(), fixture.time);
+    fixture.run(flow);
+    CHECK(store.writes == (event == "unchanged" ? 2 : 1));
+    CHECK(flow.tally().unknown == (event == "unchanged" ? 0 : 1));
+  }
+}
+
+TEST_CASE("a record with several values goes on at the one that has failed") {
+  FakeStore store;
+  client_tests::FakeTime time;
+  RecordWriter writer(store, time);
+  const std::vector<client::Sibling> values = {{.value = "a"}, {.value = "b"}};
+  RecordWrite write{.key = {"default", "k"}, .values = values};
+  const auto attempt = [&] {
+    bool is_stored = false;
+    write.goes_on = [](const client::GetResult&) { return true; };
+    write.done = [&is_stored](const Result<client::PutResult>& got) {
+      is_stored = got.has_value();
+    };
+    writer.attempt(write);
+    while (store.waiting() > 0) store.answer_all();
+    return is_stored;
+  };
+  store.fates = {{}, {}, {ErrorCode::unknown_outcome, true}};
+  REQUIRE_FALSE(attempt());
+  store.data.erase("k");
+  CHECK(attempt());
+  CHECK(store.data["k"].empty());
 }
 
 TEST_CASE("a write of unknown outcome leaves the other values of its key") {
@@ -303,7 +394,6 @@ TEST_CASE("import counts what it puts beside other values") {
   fixture.add(3);
   fixture.store.data["k1"] = {"v1"};
   fixture.store.data["k2"] = {"other"};
-  // The outcome of the last write is unknown, so the import reads the key.
   fixture.store.fates = {{}, {}, {ErrorCode::unknown_outcome, true}};
   auto flow = import_flow({}, fixture.store, fixture.source(), fixture.time);
   fixture.run(flow);

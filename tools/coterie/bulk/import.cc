@@ -42,7 +42,7 @@ bool may_repeat_import(RecordFlow& flow, RecordFlow::Job& job, const client::Get
                                  "the change stays"});
     return false;
   }
-  // A linearizable bucket checks the context of the repetition. Older nodes would store the value
+  // A linearizable bucket recognizes the repetition. Older nodes would store the value
   // twice.
   if ((is_harmless || options.is_linearizable) && calls.replaces_in_doubt()) return true;
   flow.good(job, found.siblings.size());
@@ -69,10 +69,6 @@ void report_to_flow(RecordFlow& flow, RecordFlow::Job& job, const BulkOptions& o
       if (client::in_doubt(error))
         error.retry_after_ms = static_cast<std::uint32_t>(write_in_doubt_time.count());
     }
-    // In a linearizable bucket, the write in doubt may take effect after the read.
-    if (job.write.is_in_doubt && error.code == ErrorCode::condition_failed) {
-      error.code = ErrorCode::unavailable;
-    }
     flow.failed(job, error);
   };
 }
@@ -91,6 +87,7 @@ RecordFlow import_flow(BulkOptions options, RecordCalls& calls, RecordFlow::Sour
                    .expires_ms = job.record.expires_ms,
                    .type = job.record.type};
       job.write = {key_of(options.bucket, job.record), {&job.value, 1}, options.overwrite};
+      job.write.reads_before_repeating = !options.keeps_siblings;
     }
     if (!job.write.is_in_doubt) {
       job.began = std::chrono::floor<WallTime::duration>(clock.wall_now() + options.clock_offset);

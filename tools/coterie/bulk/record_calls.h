@@ -23,6 +23,8 @@ class RecordCalls {
                      client::Callback<client::PutResult> done) = 0;
   /// Returns true if a write replaces the key's last write whose outcome is unknown.
   [[nodiscard]] virtual bool replaces_in_doubt() const = 0;
+  /// Returns true if that write has no second effect when it is sent again unchanged.
+  [[nodiscard]] virtual bool repeats_in_doubt(const std::string& bucket) const = 0;
   [[nodiscard]] virtual bool is_merging(const std::string& bucket) const = 0;
 };
 
@@ -42,6 +44,9 @@ class ClientCalls final : public RecordCalls {
     client_.write(std::move(write), put, std::move(done));
   }
   [[nodiscard]] bool replaces_in_doubt() const override { return client_.can_replace_in_doubt(); }
+  [[nodiscard]] bool repeats_in_doubt(const std::string& bucket) const override {
+    return client_.can_repeat_in_doubt() || client_.is_linearizable(bucket);
+  }
   [[nodiscard]] bool is_merging(const std::string& bucket) const override {
     return client_.is_merging(bucket);
   }

@@ -27,8 +27,8 @@ Result<void> RecordFlow::step() {
     Job& due = jobs_.at(id);
     if (is_stopped_) {
       give_up(due);
-    } else if (!end_if_expired(due)) {
-      parts_.perform(*this, due);
+    } else {
+      attempt(due);
     }
   }
   if (fatal_) return std::unexpected(*fatal_);
@@ -52,7 +52,19 @@ void RecordFlow::begin(FileRecord record) {
     queue.push_back(id);
     if (queue.size() > 1) return;
   }
-  if (!end_if_expired(made)) parts_.perform(*this, made);
+  attempt(made);
+}
+
+void RecordFlow::attempt(Job& job) {
+  if (!job.write.is_in_doubt && !in_doubt_.empty()) {
+    const std::string name = queue_name(job.record);
+    const auto other = in_doubt_.lower_bound({name, 0});
+    if (other != in_doubt_.end() && other->first == name && other->second != job.id) {
+      later_.emplace(parts_.clock.now() + record_backoff.least, job.id);
+      return;
+    }
+  }
+  if (!end_if_expired(job)) parts_.perform(*this, job);
 }
 
 void RecordFlow::stop() {
@@ -90,6 +102,7 @@ void RecordFlow::failed(Job& job, const Error& error) {
   const bool is_limited = client::is_over_rate_limit(error);
   if (job.failures == 0) job.first_failure = now;
   ++job.failures;
+  if (job.write.is_in_doubt) in_doubt_.emplace(queue_name(job.record), job.id);
   // The client has already refreshed the ring and still cannot find the bucket, so a retry would
   // not help.
   if (error.code == ErrorCode::unknown_bucket) {
@@ -131,6 +144,7 @@ void RecordFlow::give_up(Job& job) {
 }
 
 void RecordFlow::end(Job& job) {
+  if (job.failures > 0) in_doubt_.erase({queue_name(job.record), job.id});
   if (options_.keeps_order) {
     const auto queue = queues_.find(queue_name(job.record));
     queue->second.pop_front();

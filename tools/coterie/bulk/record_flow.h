@@ -7,8 +7,10 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "base/env/clock.h"
@@ -118,6 +120,7 @@ class RecordFlow {
 
  private:
   void begin(FileRecord record);
+  void attempt(Job& job);
   void give_up(Job& job);
   void end(Job& job);
   void complain(std::string why);
@@ -132,6 +135,9 @@ class RecordFlow {
   /// The ids of the unfinished jobs for each key, in input order. Only the first job of each queue
   /// is in progress. Empty unless Options::keeps_order is set.
   std::unordered_map<std::string, std::deque<std::uint64_t>> queues_;
+  /// The key and the id of each job whose write is in doubt. Other jobs of that key wait, because
+  /// their writes would replace it.
+  std::set<std::pair<std::string, std::uint64_t>> in_doubt_;
   bool is_stopped_ = false;
   std::uint64_t given_up_ = 0;
   std::optional<std::uint64_t> first_given_up_;

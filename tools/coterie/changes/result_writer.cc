@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <limits>
+#include <utility>
 
 #include "client/results.h"
 #include "tools/coterie/changes/limits.h"
@@ -141,6 +142,47 @@ std::vector<Bytes> ResultWriter::plan(const Entries& wanted, std::int64_t final_
   return out;
 }
 
+client::Write ResultWriter::write_for(client::Key key, const client::GetResult& found,
+                                      const Entries& wanted) {
+  const auto entry = wanted.find(key.sort_key);
+  const bool is_wanted = entry != wanted.end();
+  Entry& old = stored_[key.sort_key];
+  if (old.in_doubt && old.in_doubt->value == (is_wanted ? entry->second.value : ""))
+    return *old.in_doubt;
+  if (is_wanted) {
+    const std::int64_t keep_ms = place_.keep.count();
+    old = {.value = {},
+           .time_ms = entry->second.time_ms,
+           .expires_ms = keep_ms == 0 ? 0 : wall_clock_ms() + keep_ms};
+    return client::Write::put(std::move(key), entry->second.value, found.context);
+  }
+  // Even if the read finds nothing, an owner may hold the row, or a put in doubt.
+  old = {.value = {}, .time_ms = old.time_ms};
+  return client::Write::remove(std::move(key), found.context);
+}
+
+Result<void> ResultWriter::on_written(client::Write write,
+                                      const Result<client::PutResult>& result) {
+  const auto entry = stored_.find(write.key.sort_key);
+  std::optional<client::Write>& in_doubt = entry->second.in_doubt;
+  if (!result && result.error().reason == ErrorReason::not_repeatable) {
+    std::fprintf(stderr, "coterie: the row %s is not written again until it changes: %s\n",
+                 excerpt(entry->first).c_str(), result.error().message.c_str());
+  } else if (!result) {
+    if (client::in_doubt(result.error())) in_doubt = std::move(write);
+    if (result.error().code == ErrorCode::condition_failed) in_doubt.reset();
+    return std::unexpected(result.error());
+  } else if (result->siblings > (write.is_delete && !in_doubt ? 0 : 1)) {
+    // A single value after a repetition may have come after the first attempt, and must stay.
+    in_doubt.reset();
+    return fail(ErrorCode::unavailable, "another write came at the same time");
+  }
+  in_doubt.reset();
+  entry->second.value = std::move(write.value);
+  if (write.is_delete) stored_.erase(entry);
+  return {};
+}
+
 /// Puts those of the records that are wanted, and deletes the others. Returns the first error.
 Result<void> ResultWriter::store(const std::vector<Bytes>& sort_keys, const Entries& wanted) {
   Result<void> outcome;
@@ -159,38 +201,19 @@ Result<void> ResultWriter::store(const std::vector<Bytes>& sort_keys, const Entr
   const auto reads = client_.get_many(keys);
 
   std::vector<client::Write> writes;
-  std::vector<Bytes> written;
   for (std::size_t i = 0; i < keys.size(); ++i) {
     if (!reads[i]) {
       note(sort_keys[i], reads[i].error());
-      continue;
-    }
-    const auto entry = wanted.find(sort_keys[i]);
-    if (entry != wanted.end()) {
-      writes.push_back(client::Write::put(keys[i], entry->second.value, reads[i]->context));
-      stored_[sort_keys[i]] = {.value = {}, .time_ms = entry->second.time_ms};
     } else {
-      // Even if the read finds nothing, an owner may hold the row, or a put in doubt.
-      writes.push_back(client::Write::remove(keys[i], reads[i]->context));
-      stored_[sort_keys[i]].value.clear();
+      writes.push_back(write_for(keys[i], *reads[i], wanted));
     }
-    written.push_back(sort_keys[i]);
   }
-  const std::int64_t expires_ms =
-      place_.keep.count() == 0 ? 0 : wall_clock_ms() + place_.keep.count();
-  const auto results = client_.write_many(std::move(writes),
-                                          {.time_to_live = place_.keep, .replaces_in_doubt = true});
+  const auto results =
+      client_.write_many(writes, {.time_to_live = place_.keep, .replaces_in_doubt = true});
   for (std::size_t i = 0; i < results.size(); ++i) {
-    const auto entry = wanted.find(written[i]);
-    if (!results[i]) {
-      note(written[i], results[i].error());
-    } else if (results[i]->siblings > (entry == wanted.end() ? 0 : 1)) {
-      note(written[i], {ErrorCode::unavailable, "another write came at the same time"});
-    } else if (entry == wanted.end()) {
-      stored_.erase(written[i]);
-    } else {
-      stored_[written[i]] = {entry->second.value, entry->second.time_ms, expires_ms};
-    }
+    const Bytes sort_key = writes[i].key.sort_key;
+    if (auto fine = on_written(std::move(writes[i]), results[i]); !fine)
+      note(sort_key, fine.error());
   }
   return outcome;
 }

@@ -40,6 +40,8 @@ class ResultWriter {
     Bytes value;  // in stored_, it is empty if the stored value is unknown
     std::optional<std::int64_t> time_ms;
     std::int64_t expires_ms = 0;
+    /// While the row stays the same, this write is repeated unchanged. It then has one effect.
+    std::optional<client::Write> in_doubt = {};
   };
   using Entries = std::map<Bytes, Entry>;  // by sort key
 
@@ -47,6 +49,8 @@ class ResultWriter {
   std::optional<SqlRow> row_in(const Bytes& value);
   Result<Entries> entries_of(const SqlRows& rows);
   std::vector<Bytes> plan(const Entries& wanted, std::int64_t final_before_ms);
+  client::Write write_for(client::Key key, const client::GetResult& found, const Entries& wanted);
+  Result<void> on_written(client::Write write, const Result<client::PutResult>& result);
   Result<void> store(const std::vector<Bytes>& sort_keys, const Entries& wanted);
 
   client::Client& client_;

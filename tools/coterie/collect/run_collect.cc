@@ -150,8 +150,9 @@ class Rejects {
       const bool is_kept = file_.is_open() && written;
       std::string_view line = item.text;
       if (line.ends_with('\n')) line.remove_suffix(1);
+      const char* verdict = item.is_in_doubt ? ". Perhaps not stored: " : ". Not stored: ";
       tell(item.place + ": " + printable(item.problem) +
-           (is_kept ? ". Kept in " + path_ : ". Not stored: " + printable(line, "\t")));
+           (is_kept ? ". Kept in " + path_ : verdict + printable(line, "\t")));
     }
     return written;
   }
@@ -208,7 +209,8 @@ struct Collector {
     if (rest) items.insert(items.end(), rest->begin(), rest->end());
     for (Item& item : items) {
       ++tally.read;
-      ++(item.is_stored ? tally.good : item.problem.empty() ? tally.failed : tally.bad_lines);
+      std::uint64_t& others = item.problem.empty() ? tally.failed : tally.bad_lines;
+      ++(item.is_stored ? tally.good : item.is_in_doubt ? tally.unknown : others);
       // No later run can read these lines again.
       if (rest && !item.is_stored && item.problem.empty()) item.problem = not_acknowledged;
     }
@@ -268,7 +270,9 @@ Exit run_collect(Arguments arguments) {
   // A signal is the usual end of --follow.
   if (interruption.signal() != 0 && !follows) Interruption::end_by(interruption.signal());
   if (!outcome) return exit_of(outcome.error());
-  return collector.tally.bad_lines > 0 && interruption.signal() == 0 ? Exit::usage : Exit::success;
+  if (interruption.signal() != 0) return Exit::success;
+  if (collector.tally.unknown > 0) return Exit::unknown;
+  return collector.tally.bad_lines > 0 ? Exit::usage : Exit::success;
 }
 
 }  // namespace coterie::tool

@@ -24,6 +24,7 @@ struct Item {
   /// For a delete whose key is a guess: its problem if the record does not exist.
   std::string problem_if_absent{};
   bool is_stored = false;
+  bool is_in_doubt = false;  ///< true if it is not acknowledged, but may have been stored
   /// If the input names a type, this is the record that it becomes in a merging bucket.
   std::optional<Result<FileRecord>> typed{};
 };

@@ -13,7 +13,7 @@
 namespace coterie::tool {
 namespace {
 
-/// Each round reads the record again, so it can also repeat a write that is in doubt or has lost a
+/// A round also repeats a write that is in doubt or has lost a
 /// race. A node may not have heard of a new bucket yet.
 bool is_worth_another_round(const Error& error) {
   return client::may_retry(error) || client::in_doubt(error) ||
@@ -69,6 +69,7 @@ std::vector<ItemJob> jobs_for(std::vector<Item>& items, const std::string& bucke
 void try_job(ItemJob& job, RecordWriter& writer, Result<void>& round) {
   if (job.items.empty()) return;
   job.write.goes_on = [&job](const client::GetResult& found) {
+    if (job.write.unfinished) return true;
     if (!check_guesses(job.items, found.is_found())) return false;
     std::erase_if(job.items.back()->values, [](const client::Sibling& value) {
       return value.expires_ms != 0 && std::cmp_less_equal(value.expires_ms, wall_clock_ms());
@@ -79,10 +80,16 @@ void try_job(ItemJob& job, RecordWriter& writer, Result<void>& round) {
   job.write.done = [&job, &writer, &round](const Result<client::PutResult>& written) {
     if (written) {
       for (Item* item : std::exchange(job.items, {})) item->is_stored = true;
+    } else if (written.error().reason == ErrorReason::not_repeatable) {
+      for (Item* item : std::exchange(job.items, {})) {
+        item->problem = written.error().message;
+        item->is_in_doubt = true;
+      }
     } else if (written.error().code == ErrorCode::too_large ||
                written.error().code == ErrorCode::too_many_siblings) {
       job.items.back()->problem = written.error().message;
       job.items.pop_back();
+      job.write.unfinished.reset();
       try_job(job, writer, round);
     } else if (round || is_worth_another_round(round.error())) {
       round = std::unexpected(written.error());
@@ -110,7 +117,11 @@ Result<void> store_items(std::vector<Item>& items, const Arguments& arguments,
     client.run_until_idle();
     return round;
   };
-  return Outage("the cluster", patience).fail_over(run_round, is_worth_another_round);
+  auto outcome = Outage("the cluster", patience).fail_over(run_round, is_worth_another_round);
+  for (const ItemJob& job : jobs) {
+    for (Item* item : job.items) item->is_in_doubt = job.write.is_in_doubt;
+  }
+  return outcome;
 }
 
 }  // namespace coterie::tool

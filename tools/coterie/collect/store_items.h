@@ -10,8 +10,8 @@
 namespace coterie::tool {
 
 /// Stores the items as if one after another, and waits while the cluster is unavailable. An item
-/// replaces all values of its key, so it may come twice. After a success, each item is stored or
-/// has a problem.
+/// replaces all values of its key, so it may come twice. Within one call, it takes effect at most
+/// once. After a success, each item is stored or has a problem.
 [[nodiscard]] Result<void> store_items(std::vector<Item>& items, const Arguments& arguments,
                                        client::Client& client, const Patience& patience);
 
