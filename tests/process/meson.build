@@ -48,6 +48,7 @@ foreach name, options : {
   'gossip_keys': {'needs': load},
   'growth': {'needs': load},
   'handoff': {'needs': load},
+  'import_doubts': {},
   'indexes': {},
   'install': {'needs': [coterie_bench, libcoterie]},
   'instructions': {'needs': coterie_bench, 'sanitize': false, 'suites': 'alone', 'timeout': 1200},

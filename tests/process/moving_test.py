@@ -525,7 +525,7 @@ class Doubts(WithRedis):
         last = value if counted == "imported" else b"later"
 
         def in_between(word):
-            if database != MERGING:  # only the SDK repeats a write by itself
+            if database == PLAIN:  # only the SDK repeats a write by itself
                 del self.lost[word]
             else:
                 self.lost[word] = lambda _: None

@@ -17,4 +17,9 @@ class Break:
 
 
 BREAKS: tuple[Break, ...] = (
+    *(Break("process moving", "Doubts.test_no_import_undoes_the_write_in_between",
+            f"'redis-eventual', '{counted}'", "closes a hole",
+            "An import into an lww database writes with the SDK, so it brings no deleted key back. "
+            "It learns that a write with a lost answer has run, and counts the key as imported.")
+      for counted in ("existed", "failed")),
 )

@@ -5,12 +5,16 @@
 #include <cinttypes>
 #include <cstdio>
 #include <cstdlib>
+#include <optional>
 #include <sstream>
 #include <thread>
 #include <utility>
 
 #include "base/env/posix/system.h"
 #include "base/host.h"
+#include "client/core/core.h"
+#include "client/core/core_access.h"
+#include "tools/repeat.h"
 
 namespace coterie::tool {
 namespace {
@@ -110,6 +114,27 @@ Result<std::vector<std::uint32_t>> chosen_databases(const Arguments& arguments,
       (arguments.names_bucket ? "no Redis database has the bucket \"" + arguments.bucket + '"'
                               : "the cluster has no Redis database") +
           ". cluster-admin bucket list shows the buckets and their numbers");
+}
+
+Result<Bucket> bucket_of_database(std::uint32_t number, const Arguments& arguments,
+                                  client::Client& client) {
+  std::optional<Bucket> found;
+  const auto find = [&](const client::ClientCore& core, client::Callback<bool> done) {
+    for (const auto& [id, its_number] : core.known_ring().redis_databases) {
+      const Bucket* bucket = core.epoch()->bucket(id);
+      if (its_number == number && bucket != nullptr) found = *bucket;
+    }
+    done(true);
+  };
+  repeat_until({std::chrono::milliseconds(arguments.deadline_ms), outage_retry_pause}, [&] {
+    (void)client::CoreAccess::wait(client, find);
+    // The database may be newer than the client's ring. An unknown bucket makes it ask again.
+    if (!found) (void)client.get({.bucket = "no such bucket", .partition_key = "?"});
+    return found.has_value();
+  });
+  if (found) return *std::move(found);
+  return fail(ErrorCode::unavailable,
+              "the asked node does not know the bucket of database " + std::to_string(number));
 }
 
 Result<ClusterLayout> ask_layout(Server& cluster, const std::vector<std::uint32_t>& numbers) {

@@ -20,6 +20,10 @@ namespace coterie::tool {
 [[nodiscard]] Result<std::vector<std::uint32_t>> chosen_databases(const Arguments& arguments,
                                                                   const client::Client& client);
 
+/// Returns the bucket that is the database with this number. Error: `unavailable`.
+[[nodiscard]] Result<Bucket> bucket_of_database(std::uint32_t number, const Arguments& arguments,
+                                                client::Client& client);
+
 /// What a reader of stored records must know to see the same keys as Redis clients.
 struct ClusterLayout {
   struct Database {

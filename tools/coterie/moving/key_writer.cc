@@ -5,11 +5,11 @@
 #include <charconv>
 #include <limits>
 #include <numeric>
+#include <optional>
 #include <utility>
 
 #include "base/limits.h"
 #include "base/limits/redis_limits.h"
-#include "redis_formats/error_words.h"
 #include "redis_formats/partition_key.h"
 #include "tools/coterie/files/excerpt.h"
 #include "tools/coterie/moving/limits.h"
@@ -79,8 +79,22 @@ std::optional<Bytes> unfinished_name_of(const Bytes& key) {
   return redis::tag_of(name) == tag ? std::optional(name) : std::nullopt;
 }
 
-Words read_command(const Bytes& key, bool is_eventual) {
-  return {is_eventual ? "GET" : "DUMP", key};
+Words restore_command(const Saved& saved, bool replaces) {
+  Words command = {"RESTORE", saved.key, std::to_string(saved.expires_ms),
+                   redis::write_dump(saved.value), "ABSTTL"};
+  if (replaces) command.emplace_back("REPLACE");
+  return command;
+}
+
+/// Returns a write that takes effect only while the key has the value `before`. So it replaces no
+/// other value if it arrives late.
+Words guarded_command(const Saved& saved, const Answer& before) {
+  if (before.kind != Answer::Kind::value) {
+    return restore_command(saved, before.kind != Answer::Kind::null);
+  }
+  return {"EVAL",     restore_if_unchanged_script,      "1",
+          saved.key,  std::to_string(saved.expires_ms), redis::write_dump(saved.value),
+          before.text};
 }
 
 Words expiry_command(const Bytes& key, std::uint64_t expires_ms) {
@@ -304,11 +318,8 @@ bool KeyTally::leaves_out(const Saved& saved) {
   return true;
 }
 
-Result<void> KeyWriter::add(Saved saved, std::uint32_t database) {
+Result<void> KeyWriter::add(Saved saved) {
   if (tally_.leaves_out(saved)) return {};
-  if (database != database_) {
-    if (auto good = enter(database, saved.key); !good) return good;
-  }
   const std::size_t bytes = saved.key.size() + weight_of(saved.value);
   // Nodes of earlier releases take a string that fits into one record only as a whole.
   const std::size_t most =
@@ -319,42 +330,6 @@ Result<void> KeyWriter::add(Saved saved, std::uint32_t database) {
   if (waiting_.size() < options_.batch && waiting_bytes_ < limits::redis_moved_part_bytes)
     return {};
   return flush();
-}
-
-Result<void> KeyWriter::enter(std::uint32_t database, const Bytes& some_key) {
-  if (auto good = flush(); !good) return good;
-  if (auto good = server_.select(database); !good) return good;
-  database_ = database;
-  const auto answer = server_.ask({"PEXPIRETIME", some_key});
-  if (!answer) return std::unexpected(answer.error());
-  is_eventual_ = answer->text.contains(redis::error_words::eventual_database);
-  return {};
-}
-
-Words KeyWriter::command_for(const Saved& saved, bool replaces) const {
-  if (is_eventual_ && saved.value.type == Type::string) {
-    Words command = {"SET", saved.key, saved.value.items[0]};
-    if (saved.expires_ms == 0) return command;
-    const std::uint64_t now_ms = wall_ms();
-    const std::uint64_t left_ms = std::max(saved.expires_ms, now_ms + 1) - now_ms;
-    command.insert(command.end(), {"PX", std::to_string(left_ms)});
-    return command;
-  }
-  Words command = {"RESTORE", saved.key, std::to_string(saved.expires_ms),
-                   redis::write_dump(saved.value), "ABSTTL"};
-  if (replaces) command.emplace_back("REPLACE");
-  return command;
-}
-
-/// Returns a write that takes effect only while the key has the value `before`. So it replaces no
-/// other value if it arrives late. An eventual database has no conditions.
-Words KeyWriter::guarded_command(const Saved& saved, const Answer& before) const {
-  if (is_eventual_ || before.kind != Answer::Kind::value) {
-    return command_for(saved, before.kind != Answer::Kind::null);
-  }
-  return {"EVAL",     restore_if_unchanged_script,      "1",
-          saved.key,  std::to_string(saved.expires_ms), redis::write_dump(saved.value),
-          before.text};
 }
 
 /// Returns how many bytes each key has in the cluster, without fetching the values. A size
@@ -384,7 +359,7 @@ Result<std::vector<std::size_t>> KeyWriter::stored_sizes(std::span<const Saved> 
         open.push_back(asked[i]);
       }
     }
-    if (open.empty() || is_eventual_) break;
+    if (open.empty()) break;
   }
   return sizes;
 }
@@ -394,39 +369,22 @@ Result<Answer> KeyWriter::read_stored(const Saved& saved) {
   const auto sizes = stored_sizes({&saved, 1}, limits::value_bytes_most);
   if (!sizes) return std::unexpected(sizes.error());
   if (sizes->front() > limits::value_bytes_most) return Answer();
-  return server_.ask(read_command(saved.key, is_eventual_));
-}
-
-Result<void> KeyWriter::leave_out_existing() {
-  std::vector<Words> commands;
-  for (const Saved& saved : waiting_) commands.push_back({"EXISTS", saved.key});
-  const auto answers = server_.ask_all(commands);
-  if (!answers) return std::unexpected(answers.error());
-  std::vector<Saved> all = std::exchange(waiting_, {});
-  for (std::size_t i = 0; i < all.size(); ++i) {
-    if ((*answers)[i].number == 0) waiting_.push_back(std::move(all[i]));
-  }
-  tally_.existed += all.size() - waiting_.size();
-  return {};
+  return server_.ask({"DUMP", saved.key});
 }
 
 Result<void> KeyWriter::flush() {
   if (waiting_.empty()) return {};
-  if (is_eventual_ && !options_.overwrites) {
-    if (auto good = leave_out_existing(); !good) return good;
-  }
   std::vector<Saved> keys = std::exchange(waiting_, {});
   waiting_bytes_ = 0;
   if (options_.overwrites) return overwrite(std::move(keys));
   std::vector<Words> commands;
-  for (const Saved& saved : keys) commands.push_back(command_for(saved, false));
-  const auto answers =
-      is_eventual_ ? server_.ask_at_most_once(commands) : server_.ask_all(commands);
+  commands.reserve(keys.size());
+  for (const Saved& saved : keys) commands.push_back(restore_command(saved, false));
+  revisions_.note(keys);
+  const auto answers = server_.ask_at_most_once(commands);
   if (!answers) return std::unexpected(answers.error());
-  for (std::size_t i = 0; i < keys.size(); ++i) {
-    if (auto good = count_answer(keys[i], (*answers)[i], {}); !good) return good;
-  }
-  return {};
+  return count_answers(keys, *answers,
+                       std::vector(keys.size(), Answer{.kind = Answer::Kind::null}));
 }
 
 /// Writes the keys in groups whose old values fit into limits::import_old_value_bytes.
@@ -438,7 +396,7 @@ Result<void> KeyWriter::overwrite(std::vector<Saved> keys) {
   for (std::size_t i = 0; i < keys.size(); ++i) {
     const std::size_t size = (*sizes)[i];
     Result<void> outcome;
-    if (size > limits::import_old_value_bytes && !is_eventual_ && unfinished_name_of(keys[i].key)) {
+    if (size > limits::import_old_value_bytes && unfinished_name_of(keys[i].key)) {
       outcome = add_large(keys[i]);  // a rename is safe to repeat, so it needs no old value
     } else {
       if (group_bytes + size > limits::import_old_value_bytes) {
@@ -452,12 +410,13 @@ Result<void> KeyWriter::overwrite(std::vector<Saved> keys) {
   return replace(group, group_bytes);
 }
 
-/// Replaces the keys. It first reads their old values, to tell later if a write in doubt has run.
+/// Replaces the keys. It first reads their old values, which become the conditions of the writes.
 Result<void> KeyWriter::replace(std::span<const Saved> keys, std::size_t old_bytes) {
   if (keys.empty()) return {};
   const bool is_readable = old_bytes <= limits::value_bytes_most;
   std::vector<Words> commands;
-  for (const Saved& saved : keys) commands.push_back(read_command(saved.key, is_eventual_));
+  for (const Saved& saved : keys) commands.push_back({"DUMP", saved.key});
+  revisions_.note(keys);
   const auto before =
       is_readable ? server_.ask_all(commands) : std::vector<Answer>(commands.size());
   if (!before) return std::unexpected(before.error());
@@ -473,73 +432,69 @@ Result<void> KeyWriter::replace(std::span<const Saved> keys, std::size_t old_byt
   for (std::size_t i = 0; i < keys.size(); ++i) {
     if (!(*answers)[i].is_error() && (*answers)[i].kind != Answer::Kind::null) continue;
     refused.push_back(i);
-    commands.push_back(command_for(keys[i], true));
+    commands.push_back(restore_command(keys[i], true));
   }
   const auto forced = server_.ask_at_most_once(commands);
   if (!forced) return std::unexpected(forced.error());
   for (std::size_t i = 0; i < refused.size(); ++i) (*answers)[refused[i]] = (*forced)[i];
+  return count_answers(keys, *answers, *before);
+}
+
+/// Counts the keys, and repeats each command in doubt that has certainly not run.
+Result<void> KeyWriter::count_answers(std::span<const Saved> keys, std::span<const Answer> answers,
+                                      std::span<const Answer> before) {
+  const bool has_doubt = std::ranges::count(answers, Answer::Kind::in_doubt, &Answer::kind) > 0;
+  const auto unwritten = has_doubt ? revisions_.unwritten(keys) : std::vector<bool>();
   for (std::size_t i = 0; i < keys.size(); ++i) {
-    if (auto good = count_answer(keys[i], (*answers)[i], (*before)[i]); !good) return good;
+    if (answers[i].kind != Answer::Kind::in_doubt) {
+      count_answer(keys[i], answers[i]);
+    } else if (!tally_.leaves_out(keys[i])) {
+      auto settled = unwritten[i] ? repeat(keys[i], before[i]) : settle_in_doubt(keys[i]);
+      if (!settled) return settled;
+    }
   }
   return {};
 }
 
-Result<void> KeyWriter::count_answer(const Saved& saved, const Answer& answer,
-                                     const Answer& before) {
-  if (answer.kind == Answer::Kind::in_doubt) return settle_in_doubt(saved, before);
+void KeyWriter::count_answer(const Saved& saved, const Answer& answer) {
   if (!answer.is_error()) {
     ++tally_.moved;
   } else if (answer.text.starts_with("BUSYKEY")) {
-    return count_busy(saved, answer);
+    ++tally_.existed;
   } else {
     tally_.complain(saved, answer.text);
   }
-  return {};
 }
 
-/// Counts a key that RESTORE has found. An earlier try of that command may have written it.
-Result<void> KeyWriter::count_busy(const Saved& saved, const Answer& refusal) {
-  bool is_own = false;
-  if (refusal.is_repeat) {
-    const auto dump = read_stored(saved);
-    if (!dump) return std::unexpected(dump.error());
-    auto value = redis::read_dump(dump->text, limits::redis_moved_bytes);
-    is_own = value && have_same_elements(*std::move(value), saved.value);
+/// Writes a key again. A value that another client has written meanwhile stays.
+Result<void> KeyWriter::repeat(const Saved& saved, const Answer& before) {
+  auto again = server_.ask_at_most_once(std::array{guarded_command(saved, before)});
+  if (again && again->front().is_error() && before.kind == Answer::Kind::value) {
+    again = server_.ask_at_most_once(std::array{restore_command(saved, true)});  // no scripts
   }
-  ++(is_own ? tally_.moved : tally_.existed);
+  if (!again) return std::unexpected(again.error());
+  const Answer& answer = again->front();
+  const bool has_changed = answer.kind == Answer::Kind::null || answer.text.starts_with("BUSYKEY");
+  if (answer.kind == Answer::Kind::in_doubt || has_changed) return settle_in_doubt(saved);
+  count_answer(saved, answer);
   return {};
 }
 
-/// Follows a command that replaces the key, and that may have run. The key is written again only if
-/// it is absent or still has the value `before`, because another client may have written any other.
-Result<void> KeyWriter::settle_in_doubt(const Saved& saved, const Answer& before) {
-  if (tally_.leaves_out(saved)) return {};
-  const auto found = read_stored(saved);
-  if (!found) return std::unexpected(found.error());
+/// Counts a key whose command may have run, and must not be repeated.
+Result<void> KeyWriter::settle_in_doubt(const Saved& saved) {
+  const auto stored = read_stored(saved);
+  if (!stored) return std::unexpected(stored.error());
   const auto life = server_.ask({"PTTL", saved.key});
   if (!life) return std::unexpected(life.error());
-  const Answer& stored = *found;
   bool is_moved = false;
-  if (stored.kind == Answer::Kind::value) {
-    using Read = std::expected<Dumped, BytesView>;
-    Read value = is_eventual_ ? Read(Dumped{.items = {stored.text}})
-                              : redis::read_dump(stored.text, limits::redis_moved_bytes);
+  if (stored->kind == Answer::Kind::value) {
+    auto value = redis::read_dump(stored->text, limits::redis_moved_bytes);
     is_moved = value && have_same_elements(*std::move(value), saved.value) &&
                (!options_.overwrites || is_expiry_of(saved, life->number));
   }
-  const bool is_unchanged = before.kind == Answer::Kind::value && stored.kind == before.kind &&
-                            stored.text == before.text;
-  if (!is_moved && (is_unchanged || stored.kind == Answer::Kind::null)) {
-    auto again = server_.ask_at_most_once(std::array{guarded_command(saved, stored)});
-    if (again && again->front().is_error() && is_unchanged) {  // the script was refused
-      again = server_.ask_at_most_once(std::array{command_for(saved, true)});
-    }
-    if (!again) return std::unexpected(again.error());
-    is_moved = again->front().kind == Answer::Kind::value;
-  }
   if (is_moved) {
     ++tally_.moved;
-  } else if (!options_.overwrites && stored.kind == Answer::Kind::value) {
+  } else if (!options_.overwrites && stored->kind != Answer::Kind::null && !stored->is_error()) {
     ++tally_.existed;
   } else {
     tally_.leave_in_doubt(saved);
@@ -593,11 +548,6 @@ Result<Answer> KeyWriter::rename_unfinished(const Saved& saved, const Bytes& unf
 }
 
 Result<void> KeyWriter::add_large(const Saved& saved) {
-  if (is_eventual_) {
-    const Bytes what = saved.value.type == Type::string ? "such a long string" : "a collection";
-    tally_.complain(saved, what + " needs a linearizable bucket");
-    return {};
-  }
   const std::optional<Bytes> name = unfinished_name_of(saved.key);
   if (!name) return add_in_place(saved);
   if (!options_.overwrites) {

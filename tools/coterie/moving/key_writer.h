@@ -2,12 +2,13 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "redis_formats/dump/rdb.h"
+#include "tools/coterie/moving/key_revisions.h"
 #include "tools/coterie/moving/server.h"
 
 namespace coterie::tool {
@@ -32,8 +33,8 @@ struct KeyTally {
   [[nodiscard]] bool leaves_out(const redis::Saved& saved);
 };
 
-/// Writes keys to a cluster. Each key appears with its whole value or not at all, unless it is
-/// large and no other key can have its hash tag.
+/// Writes keys to the linearizable database that a Server has selected. Each key appears with its
+/// whole value or not at all, unless it is large and no other key can have its hash tag.
 class KeyWriter {
  public:
   struct Options {
@@ -41,37 +42,34 @@ class KeyWriter {
     std::size_t batch = 1;    ///< the number of keys that are sent together
   };
 
-  KeyWriter(Server& server, const Options& options, KeyTally& tally)
-      : server_(server), options_(options), tally_(tally) {}
+  KeyWriter(Server& server, KeyRevisions revisions, const Options& options, KeyTally& tally)
+      : server_(server), revisions_(std::move(revisions)), options_(options), tally_(tally) {}
 
-  /// Writes a key to `database`, or queues it for a later write. If the cluster refuses the key,
+  /// Writes a key, or queues it for a later write. If the cluster refuses the key,
   /// the refusal is counted and the call succeeds. After an error, the import must stop.
-  [[nodiscard]] Result<void> add(redis::Saved saved, std::uint32_t database);
+  [[nodiscard]] Result<void> add(redis::Saved saved);
   /// Writes the keys that are waiting.
   [[nodiscard]] Result<void> flush();
 
  private:
-  Result<void> enter(std::uint32_t database, const Bytes& some_key);
-  Result<void> leave_out_existing();
   Result<std::vector<std::size_t>> stored_sizes(std::span<const redis::Saved> keys,
                                                 std::size_t exact_bytes);
   Result<Answer> read_stored(const redis::Saved& saved);
   Result<void> overwrite(std::vector<redis::Saved> keys);
   Result<void> replace(std::span<const redis::Saved> keys, std::size_t old_bytes);
-  Result<void> count_answer(const redis::Saved& saved, const Answer& answer, const Answer& before);
-  Result<void> count_busy(const redis::Saved& saved, const Answer& refusal);
-  Result<void> settle_in_doubt(const redis::Saved& saved, const Answer& before);
+  Result<void> count_answers(std::span<const redis::Saved> keys, std::span<const Answer> answers,
+                             std::span<const Answer> before);
+  void count_answer(const redis::Saved& saved, const Answer& answer);
+  Result<void> repeat(const redis::Saved& saved, const Answer& before);
+  Result<void> settle_in_doubt(const redis::Saved& saved);
   Result<Answer> rename_unfinished(const redis::Saved& saved, const Bytes& unfinished);
   Result<void> add_large(const redis::Saved& saved);
   Result<void> add_in_place(const redis::Saved& saved);
-  [[nodiscard]] Words command_for(const redis::Saved& saved, bool replaces) const;
-  [[nodiscard]] Words guarded_command(const redis::Saved& saved, const Answer& before) const;
 
   Server& server_;
+  KeyRevisions revisions_;
   Options options_;
   KeyTally& tally_;
-  std::optional<std::uint32_t> database_;
-  bool is_eventual_ = false;  // such a database has no RESTORE
   std::vector<redis::Saved> waiting_;
   std::size_t waiting_bytes_ = 0;
 };

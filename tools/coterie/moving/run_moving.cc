@@ -7,6 +7,7 @@
 #include <map>
 #include <string>
 #include <utility>
+#include <variant>
 
 #include "base/env/posix/system.h"
 #include "base/limits/redis_limits.h"
@@ -15,8 +16,8 @@
 #include "tools/coterie/files/text.h"
 #include "tools/coterie/interruption.h"
 #include "tools/coterie/moving/cluster_access.h"
+#include "tools/coterie/moving/eventual_keys.h"
 #include "tools/coterie/moving/key_writer.h"
-#include "tools/coterie/moving/merging_keys.h"
 #include "tools/coterie/moving/redis_url.h"
 #include "tools/coterie/moving/report.h"
 #include "tools/coterie/moving/server.h"
@@ -56,13 +57,12 @@ class LibraryWriter {
     const bool is_new = found == codes_.end() || found->second != saved.key;
     std::string problem = is_new ? objection_to(name, saved.key) : "";
     if (is_new && problem.empty() && !options_.is_dry_run) {
-      const auto answer =
-          cluster_->ask(options_.overwrites ? Words{"FUNCTION", "LOAD", "REPLACE", saved.key}
-                                            : Words{"FUNCTION", "LOAD", saved.key});
-      if (!answer) return std::unexpected(answer.error());
-      const bool is_own =
-          answer->is_repeat && answer->text.starts_with("ERR Library '" + name + "'");
-      if (answer->is_error() && !is_own) problem = answer->text;
+      const auto answers = cluster_->ask_at_most_once(
+          std::array{options_.overwrites ? Words{"FUNCTION", "LOAD", "REPLACE", saved.key}
+                                         : Words{"FUNCTION", "LOAD", saved.key}});
+      if (!answers) return std::unexpected(answers.error());
+      if (answers->front().kind == Answer::Kind::in_doubt) return settle_in_doubt(saved, name);
+      if (answers->front().is_error()) problem = answers->front().text;
     }
     if (problem.empty()) {
       codes_[name] = saved.key;
@@ -74,6 +74,19 @@ class LibraryWriter {
   }
 
  private:
+  /// A repetition could bring back a library that another client has deleted meanwhile.
+  Result<void> settle_in_doubt(const redis::Saved& saved, const Bytes& name) {
+    codes_.clear();
+    knows_existing_ = false;
+    if (auto good = read_existing(); !good) return good;
+    if (const auto found = codes_.find(name); found != codes_.end() && found->second == saved.key) {
+      ++tally_.libraries;
+    } else {
+      tally_.leave_in_doubt(saved);
+    }
+    return {};
+  }
+
   Result<void> read_existing() {
     if (std::exchange(knows_existing_, true) || cluster_ == nullptr) return {};
     const auto all = cluster_->ask({"FUNCTION", "LIST", "WITHCODE"});
@@ -320,33 +333,51 @@ class DatabaseWriters {
  public:
   DatabaseWriters(const Arguments& arguments, client::Client& client, Server& cluster,
                   const Patience& patience, KeyTally& tally)
-      : options_{.overwrites = arguments.overwrite, .batch = arguments.in_flight},
-        others_(cluster, options_, tally) {
-    for (const auto& [bucket, number] : client.redis_databases()) {
-      if (!client.is_merging(bucket)) continue;
-      const MergingWriter::Options options{bucket, options_, arguments.w, patience,
-                                           std::chrono::milliseconds(arguments.deadline_ms)};
-      merging_.try_emplace(number, client, options, tally);
-    }
-  }
+      : arguments_(arguments),
+        client_(client),
+        cluster_(cluster),
+        patience_(patience),
+        tally_(tally) {}
 
   Result<void> add(Saved saved, std::uint32_t database) {
-    const auto found = merging_.find(database);
-    if (found == merging_.end()) return others_.add(std::move(saved), database);
-    return found->second.add(std::move(saved));
+    if (current_ != database) {
+      if (auto good = enter(database); !good) return good;
+    }
+    return std::visit([&saved](auto& writer) { return writer.add(std::move(saved)); }, *writer_);
   }
 
   Result<void> flush() {
-    for (auto& [number, writer] : merging_) {
-      if (auto good = writer.flush(); !good) return good;
-    }
-    return others_.flush();
+    if (!writer_) return {};
+    return std::visit([](auto& writer) { return writer.flush(); }, *writer_);
   }
 
  private:
-  KeyWriter::Options options_;
-  KeyWriter others_;
-  std::map<std::uint32_t, MergingWriter> merging_;
+  Result<void> enter(std::uint32_t database) {
+    if (auto good = flush(); !good) return good;
+    const auto bucket = bucket_of_database(database, arguments_, client_);
+    if (!bucket) return std::unexpected(bucket.error());
+    current_ = database;
+    const KeyWriter::Options keys{.overwrites = arguments_.overwrite,
+                                  .batch = arguments_.in_flight};
+    if (bucket->is_linearizable()) {
+      if (auto good = cluster_.select(database); !good) return good;
+      writer_.emplace(
+          KeyWriter(cluster_, {client_, bucket->name, bucket->key_layout}, keys, tally_));
+    } else {
+      const std::chrono::milliseconds deadline(arguments_.deadline_ms);
+      writer_.emplace(
+          EventualWriter(client_, {bucket->name, keys, arguments_.w, patience_, deadline}, tally_));
+    }
+    return {};
+  }
+
+  const Arguments& arguments_;
+  client::Client& client_;
+  Server& cluster_;
+  Patience patience_;
+  KeyTally& tally_;
+  std::optional<std::uint32_t> current_;
+  std::optional<std::variant<KeyWriter, EventualWriter>> writer_;
 };
 
 Exit import_keys(const Arguments& arguments, Origin& origin, client::Client& client) {

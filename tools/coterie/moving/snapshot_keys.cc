@@ -5,7 +5,7 @@
 #include "redis_formats/catalog_records.h"
 #include "redis_formats/dump/stored_value.h"
 #include "redis_formats/partition_key.h"
-#include "tools/coterie/moving/merging_keys.h"
+#include "tools/coterie/moving/eventual_keys.h"
 
 namespace coterie::tool {
 

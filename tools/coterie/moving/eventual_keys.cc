@@ -1,4 +1,4 @@
-#include "tools/coterie/moving/merging_keys.h"
+#include "tools/coterie/moving/eventual_keys.h"
 
 #include <thread>
 #include <utility>
@@ -38,16 +38,18 @@ bool is_value_of(const redis::Saved& saved, const client::Sibling& stored, bool 
   return value && *value == typed_value_of(saved);
 }
 
-/// Returns an empty string if a merging bucket can take the key.
-std::string objection_to(const redis::Saved& saved) {
+/// Returns an empty string if the bucket can take the key.
+std::string objection_to(const redis::Saved& saved, bool merges) {
   using enum redis::Type;
   const redis::Type type = saved.value.type;
+  if (type != string && !merges) return "a collection needs a linearizable bucket";
   if (type != string && type != set && type != hash) {
     return "a merging bucket has strings, sets and hashes; a " + std::string(redis::name_of(type)) +
            " needs a linearizable bucket";
   }
   if (saved.key.empty() || saved.key.size() > limits::key_bytes) {
-    return "a key of a merging bucket has 1 to " + std::to_string(limits::key_bytes) + " bytes";
+    return std::string("a key of ") + (merges ? "a merging" : "an lww") + " bucket has 1 to " +
+           std::to_string(limits::key_bytes) + " bytes";
   }
   if (type == string && saved.value.items[0].size() > limits::register_bytes) {
     return "such a long string needs a linearizable bucket";
@@ -81,9 +83,9 @@ Result<redis::Dumped> dumped_of(const wire::SiblingView& value) {
   return out;
 }
 
-Result<void> MergingWriter::add(redis::Saved saved) {
+Result<void> EventualWriter::add(redis::Saved saved) {
   if (tally_.leaves_out(saved)) return {};
-  if (const std::string why = objection_to(saved); !why.empty()) {
+  if (const std::string why = objection_to(saved, merges_); !why.empty()) {
     tally_.complain(saved, why);
     return {};
   }
@@ -94,7 +96,7 @@ Result<void> MergingWriter::add(redis::Saved saved) {
   return is_full ? flush() : Result<void>();
 }
 
-Result<void> MergingWriter::flush() {
+Result<void> EventualWriter::flush() {
   waiting_bytes_ = 0;
   Outage outage("the cluster", options_.patience);
   if (auto good = outage.insist([this] { return read_waiting(); }); !good) return good;
@@ -104,7 +106,7 @@ Result<void> MergingWriter::flush() {
   });
 }
 
-Result<void> MergingWriter::settle_in_doubt() {
+Result<void> EventualWriter::settle_in_doubt() {
   while (!in_doubt_.empty() && SystemClock().now() < doubt_ends_) {
     if (options_.patience.is_interrupted()) return fail(ErrorCode::closed, "interrupted");
     std::this_thread::sleep_for(outage_retry_pause);
@@ -114,8 +116,9 @@ Result<void> MergingWriter::settle_in_doubt() {
     const auto read = client_.get({options_.bucket, saved.key}, {.r = options_.w});
     if (!read && client::may_retry(read.error())) return std::unexpected(read.error());
     const bool is_found = read && read->is_found();
-    if (read && (read->context.is_empty() || read->context == in_doubt_.back().before)) {
-      in_doubt_.back().is_repeated = true;
+    if (read && may_repeat(in_doubt_.back(), read->context)) {
+      in_doubt_.back().is_written_anew =
+          saved.value.type != redis::Type::string || !client_.can_repeat_in_doubt();
       waiting_.push_back(std::move(in_doubt_.back()));
     } else if (is_found && is_value_of(saved, read->siblings.front(), options_.keys.overwrites)) {
       ++tally_.moved;
@@ -129,7 +132,18 @@ Result<void> MergingWriter::settle_in_doubt() {
   return {};
 }
 
-Result<void> MergingWriter::read_waiting() {
+bool EventualWriter::may_repeat(const Pending& key, const client::Context& found) {
+  if (key.saved.value.type == redis::Type::string || !client_.can_repeat_in_doubt()) {
+    return found.is_empty() || found == key.before;
+  }
+  // Nodes do not recognize a repeated collection, so its first attempt must not have run anywhere.
+  // An empty context does not show that, because a purge leaves one too.
+  if (found.is_empty() || found != key.before) return false;
+  const auto all = client_.get({options_.bucket, key.saved.key}, {.r = {client::Quorum::all}});
+  return all && all->context == found;
+}
+
+Result<void> EventualWriter::read_waiting() {
   struct Found {
     bool exists = false;
     client::Context context;
@@ -143,7 +157,7 @@ Result<void> MergingWriter::read_waiting() {
     };
     // The read needs no more owners than a write.
     client_.get({options_.bucket, waiting_[i].saved.key}, {.r = options_.w}, keep);
-    if ((i + 1) % limits::import_merging_reads == 0) client_.run_until_idle();
+    if ((i + 1) % limits::import_reads == 0) client_.run_until_idle();
   }
   client_.run_until_idle();
   for (const auto& read : reads) {
@@ -163,7 +177,7 @@ Result<void> MergingWriter::read_waiting() {
   return {};
 }
 
-Result<void> MergingWriter::write_waiting() {
+Result<void> EventualWriter::write_waiting() {
   std::vector<Pending> strings;
   std::vector<Pending> collections;
   for (Pending& each : std::exchange(waiting_, {})) {
@@ -176,28 +190,38 @@ Result<void> MergingWriter::write_waiting() {
   return first ? second : first;
 }
 
-Result<void> MergingWriter::write(std::vector<Pending> keys, const client::PutOptions& options) {
+client::Write EventualWriter::write_of(const Pending& key) const {
+  const redis::Saved& saved = key.saved;
+  if (!merges_) {
+    auto put = client::Write::put_blind({options_.bucket, saved.key}, saved.value.items[0]);
+    put.expires_ms = saved.expires_ms;
+    return put;
+  }
+  client::ValueChange change;
+  change.assign(typed_value_of(saved));
+  // A retry can come a minute after the key was found absent. What others wrote since must stay.
+  if (!options_.keys.overwrites) {
+    change.only_seen({});
+  } else if (key.is_written_anew) {
+    // The read in between may have met only a stale owner, so remove no more than the old value.
+    change.only_seen(key.before.value_or(client::Context{}));
+  }
+  return change.of({options_.bucket, saved.key});
+}
+
+Result<void> EventualWriter::write(std::vector<Pending> keys, const client::PutOptions& options) {
   if (keys.empty()) return {};
   std::vector<client::Write> writes;
   writes.reserve(keys.size());
-  for (const Pending& each : keys) {
-    client::ValueChange change;
-    change.assign(typed_value_of(each.saved));
-    // A retry can come a minute after the key was found absent. What others wrote since must stay.
-    if (!options_.keys.overwrites) {
-      change.only_seen({});
-    } else if (each.is_repeated) {
-      // The read in between may have met only a stale owner, so remove no more than the old value.
-      change.only_seen(each.before.value_or(client::Context{}));
-    }
-    writes.push_back(change.of({options_.bucket, each.saved.key}));
-  }
+  for (const Pending& each : keys) writes.push_back(write_of(each));
   const auto results = client_.write_many(std::move(writes), options);
   doubt_ends_ = SystemClock().now() + options_.deadline + window_after_deadline;
   Result<void> outcome;
   for (std::size_t i = 0; i < keys.size(); ++i) {
     if (results[i]) {
       ++tally_.moved;
+    } else if (results[i].error().reason == ErrorReason::not_repeatable) {
+      tally_.leave_in_doubt(keys[i].saved);
     } else if (client::may_retry(results[i].error())) {
       outcome = std::unexpected(results[i].error());
       (client::in_doubt(results[i].error()) ? in_doubt_ : waiting_).push_back(std::move(keys[i]));

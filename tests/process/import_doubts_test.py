@@ -1,0 +1,149 @@
+"""A write of an import or of `analyze` is executed, but its answer is lost. Another client then
+deletes the key, and the command must not bring it back."""
+
+import json
+import socketserver
+import subprocess
+import threading
+import time
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+
+from cluster import ADMIN, PATIENCE
+from moving_test import DONE, FAILED, UNKNOWN, Relay, WithRedis
+from redis_cluster import ATOMIC, EVENTUAL, MERGING, PLAIN, with_merging
+
+DEADLINE_S = 3
+DEADLINE = f"--deadline={DEADLINE_S}s"
+NOT_FOUND = 3
+SETTINGS = """[[bucket]]
+name = "siblings"
+[[bucket]]
+name = "ordered"
+kind = "linearizable"
+[purge]
+interval_seconds = 1
+[advertise]
+"""
+
+
+class Loss:
+    """Loses the answers to a write until its call has failed, and runs `in_between` once."""
+
+    def __init__(self, in_between):
+        self.in_between, self.ends, self.is_done = in_between, None, threading.Event()
+
+    def hook(self):
+        if self.ends is None:
+            self.ends = time.monotonic() + DEADLINE_S
+            return self.run
+        is_same_call = time.monotonic() < self.ends
+        self.is_done.wait(PATIENCE)
+        return (lambda: None) if is_same_call else None
+
+    def run(self):
+        self.in_between()
+        self.is_done.set()
+
+
+class DeletedInBetween(WithRedis):
+    def relay(self, port):
+        def hook(sent):
+            return next((act() for word, act in list(self.hooks.items()) if word in sent), None)
+
+        relay = self.enterContext(socketserver.ThreadingTCPServer(("127.0.0.1", 0), Relay))
+        relay.target, relay.hook = port, hook
+        threading.Thread(target=relay.serve_forever, daemon=True).start()
+        self.addCleanup(relay.shutdown)
+        return "%s:%d" % relay.server_address
+
+    def stays_deleted(self, bucket, key, value, words, stdin=b""):
+        """`key` has the arguments that name the record."""
+        loss = Loss(lambda: self.ends(DONE, "delete", "-b", bucket, *key))
+        self.hooks[value] = loss.hook
+        done = subprocess.run(self.command(*words, DEADLINE), input=stdin, capture_output=True,
+                              check=False, timeout=3 * PATIENCE)
+        self.assertTrue(loss.is_done.is_set(), done)
+        self.ends(NOT_FOUND, "get", "-b", bucket, *key)
+        return done
+
+    def from_lines(self, bucket, *words):
+        key = bucket + "".join(words)
+        value = f"first:{key}:".encode()
+        done = self.stays_deleted(
+            bucket, [key], value, ["import", "--json", "--format=tsv", "-b", bucket, *words],
+            b"%b\t%b\n" % (key.encode(), value))
+        counts = json.loads(done.stdout)
+        self.assertEqual(counts["acknowledged"] + counts["unknown"], 1, done)
+        self.assertEqual(done.returncode, UNKNOWN if counts["unknown"] else DONE, done)
+        self.assertTrue(not counts["unknown"] or key.encode() in done.stderr, done)
+        if bucket == "ordered":  # a register remembers its answer
+            self.assertEqual(counts["acknowledged"], 1, done)
+
+    def from_analysis(self, bucket):
+        value = f"row of {bucket}"
+        done = self.stays_deleted(
+            bucket, ["result", "--sort-key=1"], value.encode(),
+            ["analyze", "-b", "source", "--into", bucket, "--key=result",
+             f"SELECT 1 AS n, 0 AS \"{value}\""])
+        self.assertEqual(done.returncode, DONE, done)
+
+    def from_redis(self, source, database, bucket, key, is_set=False):
+        value = b"first%d:" % source
+        (self.theirs(source).sadd if is_set else self.theirs(source).set)(key, value)
+        loss = Loss(lambda: self.assertEqual(self.ours(database).delete(key), 1))
+        self.hooks[value] = loss.hook
+        done = subprocess.run(
+            self.command("import", self.url, f"--database={source}", "-b", bucket, DEADLINE),
+            capture_output=True, check=False, timeout=3 * PATIENCE)
+        self.assertTrue(loss.is_done.is_set(), done)
+        self.assertFalse(self.ours(database).exists(key), done)
+        self.assertEqual(done.returncode, FAILED if key.encode() in done.stderr else DONE, done)
+
+    def half_a_batch(self, source):
+        """The keys share a register, and only one command of the lost batch takes effect."""
+        values = {f"{{shared}}{n}": b"half of a batch" for n in range(3)}
+        self.theirs(source).mset(values)
+        self.ours().set("{shared}old", "")
+
+        def lose():
+            del self.hooks[b"half of a batch"]
+            self.ours().set("{shared}0", "half of a batch")
+            return b""
+
+        self.hooks[b"half of a batch"] = lose
+        counts, _ = self.imports(self.url, f"--database={source}", "-b", "redis")
+        self.assertEqual(counts, {"imported": 3})
+        self.assertEqual({key: self.ours().get(key) for key in values}, values)
+
+    def test_no_command_brings_a_deleted_key_back(self):
+        self.hooks = {}
+        self.cluster = self.enterContext(with_merging(peers=1, partitions=16))
+        peer = self.cluster.peers[0]
+        with open(peer.config, "a", encoding="utf-8") as config:
+            config.write(SETTINGS)
+            for port in ("client", "redis"):
+                config.write(f'{port} = "{self.relay(peer.ports[port])}"\n')
+        self.cluster.start()
+        subprocess.run([ADMIN, "bucket", "create", "source", "--feed=1h", "--node",
+                        peer.address("admin")], capture_output=True, check=True, timeout=PATIENCE)
+        cases = [(self.from_redis, 1, PLAIN, "redis", "plain"),
+                 (self.from_redis, 2, PLAIN, "redis", "{tag}key"),
+                 (self.from_redis, 3, ATOMIC, "redis-atomic", "atomic"),
+                 (self.from_redis, 4, EVENTUAL, "redis-eventual", "newest"),
+                 (self.from_redis, 5, MERGING, "merging", "text"),
+                 (self.from_redis, 6, MERGING, "merging", "members", True),
+                 (self.half_a_batch, 7)]
+        for bucket in ("siblings", "redis-eventual", "merging", "ordered"):
+            cases += [(self.from_lines, bucket, *words)
+                      for words in ([], ["--overwrite"], ["--follow"])]
+        cases += [(self.from_analysis, "redis-eventual"), (self.from_analysis, "ordered")]
+        # An import through the Redis port waits 16 s, so all cases run together.
+        with ThreadPoolExecutor(len(cases)) as pool:
+            for case, run in [(case, pool.submit(*case)) for case in cases]:
+                with self.subTest(case[1:]):
+                    run.result()
+
+
+if __name__ == "__main__":
+    unittest.main()
