@@ -225,7 +225,8 @@ class PlantedBugs(Verifying):
                  f"--duration={seconds}s", "--workloads", ",".join(missing), *words],
                 env=os.environ | {"COTERIE_PLANT": bug})
             self.assertTrue(out, errors)
-            parts = json.loads(out)["workloads"]
+            report = json.loads(out)
+            parts = report["workloads"] + report["deletes"]
             found = {part["workload"] for part in parts if part["violations"]}
             self.assertTrue(code == 1 or not found)
             missing -= found
@@ -245,6 +246,12 @@ class PlantedBugs(Verifying):
 
     def test_a_query_asks_one_owner(self):
         self.find("index one owner", ["indexes"], "--faults=cut")
+
+    def test_a_delete_writes_nothing_after_an_empty_read(self):
+        self.find("empty read ends delete", ["deletes"], "--faults=cut")
+
+    def test_a_range_delete_skips_the_tombstone_of_one_owner(self):
+        self.find("dead records agree", ["deletes"], "--faults=cut")
 
     def test_a_session_gets_the_cheap_read(self):
         self.find("session ignores floor", ["sessions"], "--faults=cut")
