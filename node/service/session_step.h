@@ -1,7 +1,10 @@
 #pragma once
 
+#include <type_traits>
+
 #include "base/error.h"
 #include "base/session/memory.h"
+#include "base/wire/messages.h"
 
 namespace coterie::service {
 
@@ -21,7 +24,12 @@ class SessionStep {
     if (!reply) return std::unexpected(reply.error());
     if (session_ == nullptr) return {};
     const auto receipt = session::decode_receipt(reply->receipt);
-    if (!receipt) return std::unexpected(receipt.error());
+    if (!receipt) {
+      constexpr bool has_written =
+          std::is_same_v<Reply, wire::PutReply> || std::is_same_v<Reply, wire::RemoveRangeReply>;
+      return fail(has_written ? ErrorCode::unknown_outcome : receipt.error().code,
+                  receipt.error().message);
+    }
     session_->note(asked_, *receipt);
     return {};
   }
