@@ -170,6 +170,8 @@ struct ScanPage {
   /// With RangeShape::count, the number of records on this page. Add up the counts of all pages.
   /// `records` then has only the placeholders that Client::scan() describes.
   std::uint64_t count = 0;
+  /// As in GetResult.
+  bool is_weak = false;
 };
 
 /// Says how far Client::remove_range() has come.

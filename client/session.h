@@ -25,7 +25,7 @@ class Session {
   /// Continues a session from its token. Errors: `invalid_argument`, `too_large`.
   [[nodiscard]] static Result<Session> resume(std::string_view token);
 
-  /// Returns the state of the session as at most 3,000 characters, which are safe in URLs, cookies
+  /// Returns the state of the session as at most 2,700 characters, which are safe in URLs, cookies
   /// and headers. Another process can resume() it, or send it to the HTTP port.
   [[nodiscard]] std::string token() const;
   explicit operator bool() const { return state_ != nullptr; }

@@ -52,6 +52,12 @@ ConfigurationNumber Epoch::configuration(PartitionId partition) const {
   return contents_.configurations[partition.value];
 }
 
+std::uint64_t Epoch::sum_of_configurations() const {
+  std::uint64_t sum = 0;
+  for (const ConfigurationNumber number : contents_.configurations) sum += number.value;
+  return sum;
+}
+
 Stage Epoch::stage(PartitionId partition) const {
   check(partition.value < contents_.partitions, "a partition is below the number of partitions");
   return contents_.stages[partition.value];

@@ -145,6 +145,8 @@ class Epoch {
   [[nodiscard]] std::span<const NodeId> owners(PartitionId partition) const;
   [[nodiscard]] bool owns(NodeId node, PartitionId partition) const;
   [[nodiscard]] ConfigurationNumber configuration(PartitionId partition) const;
+  /// Returns a number that grows whenever the configuration of some partition changes.
+  [[nodiscard]] std::uint64_t sum_of_configurations() const;
   [[nodiscard]] Stage stage(PartitionId partition) const;
   /// Returns the partition's owners and the stage of its change. The functions in ring/transition
   /// use them to compute quorums and to decide when the next stage may begin. The result is valid

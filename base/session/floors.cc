@@ -1,6 +1,7 @@
 #include "base/session/floors.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/hash.h"
 #include "base/session/limits.h"
@@ -11,6 +12,30 @@ namespace {
 constexpr std::uint8_t everywhere_flag = 1;
 constexpr std::uint8_t supersedes_flag = 2;
 
+// The tags of Floor::excused are written as dots with the sequence number 0, which every record
+// covers. So nodes of release 0.4 accept them, and ask all owners as for any such floor.
+
+/// Stands in a floor that has tags but no dots, because not every record may meet that floor.
+constexpr FloorDot never_covered{.actor = 0, .sequence = 1};
+
+/// Returns the number with which a floor's tags are masked. If a program of release 0.4 joins two
+/// floors, it keeps the tags of both. The mask then differs, and these tags match no node.
+std::uint64_t mask_of_tags(std::uint64_t time_ms, const SmallVector<FloorDot, 2>& dots) {
+  Bytes bytes;
+  ByteWriter out(bytes);
+  for (const FloorDot& dot : dots) {
+    out.u64(dot.actor);
+    out.u64(dot.sequence);
+  }
+  return hash64(bytes, time_ms);
+}
+
+void keep_common_tags(NodeTags& tags, const NodeTags& others) {
+  for (const std::uint64_t tag : std::exchange(tags, {})) {
+    if (std::ranges::count(others, tag) != 0) tags.push_back(tag);
+  }
+}
+
 }  // namespace
 
 Holders Holders::majority_in(std::string_view site) {
@@ -20,6 +45,7 @@ Holders Holders::majority_in(std::string_view site) {
 void Floor::join(const Floor& other) {
   time_ms = std::max(time_ms, other.time_ms);
   if (holders != other.holders) holders = Holders::some_owner();
+  keep_common_tags(excused, other.excused);
   if (dots.empty() || other.dots.empty()) return dots.clear();
   for (const FloorDot& dot : other.dots) {
     auto* same = std::ranges::find(dots, dot.actor, &FloorDot::actor);
@@ -32,11 +58,23 @@ void Floor::join(const Floor& other) {
   if (dots.size() > limits::session_dots_a_floor) dots.clear();
 }
 
+SmallVector<FloorDot, 2> Floor::written_dots() const {
+  SmallVector<FloorDot, 2> out = dots;
+  if (excused.empty()) return out;
+  if (out.empty()) out.push_back(never_covered);
+  const std::uint64_t mask = mask_of_tags(time_ms, out);
+  for (const std::uint64_t tag : excused) {
+    if (out.size() < limits::session_dots_a_floor) out.push_back({.actor = tag ^ mask});
+  }
+  return out;
+}
+
 void Floor::write(ByteWriter& out) const {
+  const SmallVector<FloorDot, 2> written = written_dots();
   out.varint(time_ms);
   out.u32(holders.value);
-  out.u8(static_cast<std::uint8_t>(dots.size()));
-  for (const FloorDot& dot : dots) {
+  out.u8(static_cast<std::uint8_t>(written.size()));
+  for (const FloorDot& dot : written) {
     out.u64(dot.actor);
     out.varint(dot.sequence);
   }
@@ -47,8 +85,18 @@ bool Floor::read(ByteReader& in) {
   holders.value = in.u32();
   const std::size_t count = in.u8();
   if (count > limits::session_dots_a_floor) return false;
-  dots.resize(count);
-  for (FloorDot& dot : dots) dot = {.actor = in.u64(), .sequence = in.varint()};
+  dots.clear();
+  excused.clear();
+  for (std::size_t i = 0; i < count; ++i) {
+    const FloorDot dot{.actor = in.u64(), .sequence = in.varint()};
+    if (dot.sequence != 0) {
+      dots.push_back(dot);
+    } else if (holders == Holders::some_owner()) {
+      excused.push_back(dot.actor);
+    }
+  }
+  for (std::uint64_t& tag : excused) tag ^= mask_of_tags(time_ms, dots);
+  if (std::ranges::count(dots, never_covered) != 0) dots.clear();
   return in.ok();
 }
 
@@ -58,8 +106,13 @@ void Receipt::add(const Receipt& step) {
   horizon_ms = std::min(horizon_ms, step.horizon_ms);
   supersedes = false;
   floor.dots.clear();
+  if (!unheard) unheard = step.unheard;
+  if (unheard && step.unheard) keep_common_tags(*unheard, *step.unheard);
   if (step.is_everywhere) return;
-  if (is_everywhere) floor.holders = step.floor.holders;
+  if (is_everywhere) {
+    floor.holders = step.floor.holders;
+    floor.excused = step.floor.excused;
+  }
   is_everywhere = false;
   floor.join(step.floor);
 }
@@ -82,6 +135,8 @@ Bytes encode(const Receipt& receipt) {
   out.u8((receipt.is_everywhere ? everywhere_flag : 0) |
          (receipt.supersedes ? supersedes_flag : 0));
   receipt.floor.write(out);
+  // Clients of release 0.4 ignore the rest.
+  if (receipt.unheard) Floor{.excused = *receipt.unheard}.write(out);
   return bytes;
 }
 
@@ -98,6 +153,14 @@ Result<Demand> decode_demand(BytesView bytes) {
 
 std::uint32_t tag_of(ClusterId cluster) {
   return static_cast<std::uint32_t>(cluster.low) | 1;
+}
+
+std::uint64_t tag_of(NodeId node, std::uint64_t ring) {
+  Bytes bytes;
+  ByteWriter out(bytes);
+  out.u64(node.high);
+  out.u64(node.low);
+  return hash64(bytes, ring);
 }
 
 Result<void> check_cluster(BytesView demand, ClusterId cluster) {
@@ -119,7 +182,13 @@ Result<Receipt> decode_receipt(BytesView bytes) {
   const std::uint8_t flags = in.u8();
   receipt.is_everywhere = (flags & everywhere_flag) != 0;
   receipt.supersedes = (flags & supersedes_flag) != 0;
-  if (receipt.floor.read(in)) return receipt;
+  bool is_good = receipt.floor.read(in);
+  if (is_good && in.left() > 0) {
+    Floor second;
+    is_good = second.read(in);
+    receipt.unheard = second.excused;
+  }
+  if (is_good) return receipt;
   return fail(ErrorCode::corrupt, "a node has sent a malformed receipt to the session");
 }
 

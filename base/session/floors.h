@@ -2,6 +2,7 @@
 
 #include <compare>
 #include <cstdint>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -33,6 +34,9 @@ struct FloorDot {
   bool operator==(const FloorDot&) const = default;
 };
 
+/// Each tag stands for a node; see tag_of().
+using NodeTags = SmallVector<std::uint64_t, 1>;
+
 /// The oldest state that a session accepts for one key, or for several.
 struct Floor {
   /// The owners named by `holders` had that state at this time.
@@ -40,9 +44,14 @@ struct Floor {
   Holders holders = {};
   /// A record whose context covers these dots is new enough. Without dots, no context proves that.
   SmallVector<FloorDot, 2> dots = {};
+  /// Only with Holders::some_owner(): an owner other than these nodes has the state, so a read need
+  /// not ask them.
+  NodeTags excused = {};
 
   /// Makes this floor demand all that `other` does, too.
   void join(const Floor& other);
+  /// Returns the dots that write() writes. They also carry `excused`.
+  [[nodiscard]] SmallVector<FloorDot, 2> written_dots() const;
   void write(ByteWriter& out) const;
   /// Returns false if the bytes are malformed.
   [[nodiscard]] bool read(ByteReader& in);
@@ -70,6 +79,9 @@ struct Receipt {
   /// If true, `floor` replaces the floors that the request has carried for its key.
   bool supersedes = false;
   Floor floor = {};
+  /// Set if a query has missed an owner. That owner may have a value whose delete only one other
+  /// owner has. The session then takes a second floor, which excuses only these nodes.
+  std::optional<NodeTags> unheard = {};
 
   /// Adds the receipt of another step of the same request. The result has no dots.
   void add(const Receipt& step);
@@ -82,6 +94,8 @@ struct Receipt {
 [[nodiscard]] Result<Demand> decode_demand(BytesView bytes);
 /// Returns 32 bits that identify the cluster in tokens. The result is never 0.
 [[nodiscard]] std::uint32_t tag_of(ClusterId cluster);
+/// `ring` changes whenever a partition changes its owners. Older tags then match no node.
+[[nodiscard]] std::uint64_t tag_of(NodeId node, std::uint64_t ring);
 /// Returns an error if the session that sent `demand` belongs to another cluster. If this cluster
 /// answered, the session would forget floors that it still needs in its own cluster.
 [[nodiscard]] Result<void> check_cluster(BytesView demand, ClusterId cluster);

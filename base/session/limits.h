@@ -6,8 +6,13 @@
 /// The limits of sessions (docs/internals/sessions.md).
 namespace coterie::limits {
 
-/// The characters of a token. Proxies commonly allow 4 KiB for all headers of an answer.
-inline constexpr std::size_t session_token_bytes = 3000;
+/// The characters of a token. Three joined tokens fit into the 8 KiB that nginx allows for a
+/// header.
+inline constexpr std::size_t session_token_bytes = 2700;
+/// Beside long headers, a token is shortened down to this size.
+inline constexpr std::size_t session_token_bytes_least = 200;
+/// The size of all headers of an answer that nginx allows, less those that the HTTP server adds.
+inline constexpr std::size_t session_answer_head_bytes = 4096 - 256;
 /// A client may join the tokens of concurrent requests, so a longer text is accepted.
 inline constexpr std::size_t session_joined_bytes = 24U << 10;
 /// The floors that a session of the SDK keeps, measured as in a token.
@@ -21,7 +26,8 @@ inline constexpr std::size_t session_demand_bytes = 4096;
 /// A session widens the floor of a key when a horizon has passed it by this much. The horizons of
 /// the other nodes have probably passed it by then, too.
 inline constexpr std::chrono::milliseconds session_slack{5000};
-/// A get waits this long for a majority to store its result. Then it answers without one.
+/// A get or a put waits this long for a majority to store its result, and a query for the owners
+/// beyond its quorum. Then it answers without them.
 inline constexpr std::chrono::milliseconds session_spread_timeout{250};
 
 /// A shard moves its horizons for this long after the last request of a session.

@@ -1,6 +1,7 @@
 #include "base/session/memory.h"
 
 #include <algorithm>
+#include <numeric>
 #include <ranges>
 #include <tuple>
 #include <utility>
@@ -15,28 +16,45 @@ namespace coterie::session {
 namespace {
 
 constexpr std::string_view empty_token = "none";
+/// The marks at the start and the end of a token. They are parts with an epoch that name no cluster
+/// and the epochs 1 and 0, so nodes of release 0.4 accept them. client/python has them, too.
+constexpr std::string_view start_mark = "AQAAAAABXA0";
+constexpr std::string_view end_mark = "AQAAAAAA90I";
 
 /// The first byte of a token's part. A part ends with a checksum of two bytes.
 enum class Part : std::uint8_t { epoch = 1, wide_floor = 2, key_floor = 3 };
 constexpr std::size_t part_checksum_bytes = 2;
-/// The characters of the longest part with an epoch.
-constexpr std::size_t epoch_part_bytes = 24;
+/// The characters of both marks and of the longest part with an epoch, with their periods.
+constexpr std::size_t token_frame_bytes = 48;
 /// The session looks for old floors whenever the horizon has moved this far.
 constexpr std::uint64_t forget_step_ms = 1000;
 
 void append_part(std::string& token, Bytes body) {
   ByteWriter(body).u16(static_cast<std::uint16_t>(hash64(body)));
-  token.append(token.empty() ? "" : ".").append(to_url_base64(body));
+  token.append(".").append(to_url_base64(body));
+}
+
+/// Returns true if a token, or a list of joined tokens, has lost its end or its start.
+///
+/// Tokens of release 0.4 have no start mark, but may have a part that equals the end mark. The
+/// Python package of that release sorts the parts, which puts the end mark just before the start
+/// mark. It may then send only the first parts.
+bool is_cut(const std::vector<std::string_view>& parts) {
+  const auto starts = std::ranges::count(parts, start_mark);
+  const auto ends = std::ranges::count(parts, end_mark);
+  if (starts >= ends) return starts > ends;
+  return parts.back() == end_mark && (parts.size() == 1 || !std::ranges::is_sorted(parts));
 }
 
 /// Adds a floor to a demand. Floors without dots are joined if they have the same holders.
 void add_to_demand(Demand& demand, const Floor& floor, bool keeps_dots) {
   if (keeps_dots && !floor.dots.empty()) return demand.floors.push_back(floor);
   const auto same = std::ranges::find_if(demand.floors, [&floor](const Floor& other) {
-    return other.holders == floor.holders && other.dots.empty();
+    return other.holders == floor.holders && other.excused == floor.excused && other.dots.empty();
   });
   if (same != demand.floors.end()) return same->join(floor);
-  demand.floors.push_back({.time_ms = floor.time_ms, .holders = floor.holders});
+  demand.floors.push_back(
+      {.time_ms = floor.time_ms, .holders = floor.holders, .excused = floor.excused});
 }
 
 }  // namespace
@@ -59,7 +77,7 @@ Memory::Asked Memory::ask(const Scope& scope) const {
     for (auto at = entries_.lower_bound({first, {}});
          at != entries_.end() && is_wanted(at->first.scope); ++at) {
       add_to_demand(demand, at->second.floor, scope.key != 0);
-      // Only a forged token has so many sites. All owners hold what any of its floors demands.
+      // All owners together hold what any floor demands.
       if (demand.floors.size() <= limits::session_floors_a_request) continue;
       for (const Floor& floor : std::exchange(demand.floors, {}))
         add_to_demand(demand, {.time_ms = floor.time_ms}, false);
@@ -97,6 +115,9 @@ void Memory::note(const Asked& asked, const Receipt& receipt) {
     }
   }
   if (!receipt.is_everywhere) add(asked.scope, receipt.floor);
+  if (receipt.unheard && !is_planted("query leaves no floor")) {
+    add(asked.scope, {.time_ms = receipt.floor.time_ms, .excused = *receipt.unheard});
+  }
   const auto slack_ms = static_cast<std::uint64_t>(limits::session_slack.count());
   const std::uint64_t old_ms = receipt.horizon_ms - std::min(receipt.horizon_ms, slack_ms);
   if (old_ms > forgotten_ms_ + forget_step_ms) forget_before(old_ms);
@@ -117,7 +138,9 @@ void Memory::give_time(const Asked& asked, std::uint64_t time_ms) {
 }
 
 void Memory::add(const Scope& scope, const Floor& floor) {
-  const auto [entry, is_new] = entries_.try_emplace({scope, floor.holders}, Entry{.floor = floor});
+  const Place place{scope, floor.holders,
+                    std::accumulate(floor.excused.begin(), floor.excused.end(), std::uint64_t{0})};
+  const auto [entry, is_new] = entries_.try_emplace(place, Entry{.floor = floor});
   if (!is_new) {
     bytes_ -= part_bytes(*entry);
     entry->second.floor.join(floor);
@@ -139,7 +162,7 @@ void Memory::widen(const Place& place) {
   Floor floor = entry->second.floor;
   erase(entry);
   if (is_planted("forgotten floor is dropped")) return;
-  if (place.scope.bucket == 0) floor.holders = Holders::some_owner();
+  if (place.scope.bucket == 0) floor = {.time_ms = floor.time_ms};
   add({.bucket = place.scope.partition_key == 0 ? 0 : place.scope.bucket}, floor);
 }
 
@@ -150,6 +173,14 @@ void Memory::forget_before(std::uint64_t time_ms) {
     if (place.scope.partition_key != 0 && entry.floor.time_ms < time_ms) old.push_back(place);
   }
   for (const Place& place : old) widen(place);
+  // Horizons meet an old floor, so it needs no tags. Each outage would otherwise leave an entry.
+  for (auto at = entries_.begin(); at != entries_.end();) {
+    const Scope scope = at->first.scope;
+    const Floor plain{.time_ms = at->second.floor.time_ms};
+    const bool has_old_tags = !at->second.floor.excused.empty() && plain.time_ms < time_ms;
+    at = has_old_tags ? erase(at) : std::next(at);
+    if (has_old_tags) add(scope, plain);
+  }
 }
 
 /// Widens the floors that cost least afterwards. A wide floor that only some owner holds makes
@@ -175,24 +206,28 @@ std::size_t Memory::part_bytes(const Entries::value_type& entry) {
   const Floor& floor = entry.second.floor;
   std::size_t bytes = 1 + varint_bytes(scope.bucket) + 2 + (scope.key == 0 ? 0 : 8) +
                       varint_bytes(floor.time_ms) + 4 + 1 + part_checksum_bytes;
-  for (const FloorDot& dot : floor.dots) bytes += 8 + varint_bytes(dot.sequence);
+  for (const FloorDot& dot : floor.written_dots()) bytes += 8 + varint_bytes(dot.sequence);
   return 1 + (4 * bytes + 2) / 3;
 }
 
-std::string Memory::token() const {
-  constexpr std::size_t room = limits::session_token_bytes - epoch_part_bytes;
-  if (bytes_ > room) {
+std::string Memory::token(std::size_t room) const {
+  const std::size_t floor_bytes =
+      std::clamp(room, limits::session_token_bytes_least, limits::session_token_bytes) -
+      token_frame_bytes;
+  if (bytes_ > floor_bytes) {
     Memory shorter = *this;
-    shorter.shrink(room);
-    return shorter.token();
+    shorter.shrink(floor_bytes);
+    return shorter.token(room);
   }
-  if (epoch_ == 0 && entries_.empty()) return std::string(empty_token);
-  std::string token;
+  // Otherwise the part with the epoch would equal a mark.
+  const bool has_epoch = cluster_ != 0 || epoch_ > 1;
+  if (!has_epoch && entries_.empty()) return std::string(empty_token);
+  std::string token(start_mark);
   Bytes body(1, static_cast<char>(Part::epoch));
   ByteWriter out(body);
   out.u32(cluster_);
   out.varint(epoch_);
-  append_part(token, body);
+  if (has_epoch) append_part(token, body);
   for (const auto& [place, entry] : entries_) {
     body.assign(1, static_cast<char>(place.scope.key == 0 ? Part::wide_floor : Part::key_floor));
     out.varint(place.scope.bucket);
@@ -201,7 +236,7 @@ std::string Memory::token() const {
     entry.floor.write(out);
     append_part(token, body);
   }
-  return token;
+  return token.append(".").append(end_mark);
 }
 
 bool Memory::add_part(BytesView body) {
@@ -233,10 +268,13 @@ Result<void> Memory::add_token(std::string_view token) {
                 "the session's token has " + std::to_string(token.size()) + " characters; " +
                     std::to_string(limits::session_joined_bytes) + " are the most");
   }
-  bool is_good = !token.empty();
+  std::vector<std::string_view> parts;
   for (const auto piece : std::views::split(token, '.')) {
-    const std::string_view text(piece.begin(), piece.end());
-    if (text == empty_token) continue;
+    parts.emplace_back(piece.begin(), piece.end());
+  }
+  bool is_good = !token.empty() && !is_cut(parts);
+  for (const std::string_view text : parts) {
+    if (text == empty_token || text == start_mark || text == end_mark) continue;
     const Bytes part = from_any_base64(text).value_or("");
     const BytesView body = BytesView(part).substr(0, part.size() - part_checksum_bytes);
     is_good = is_good && part.size() > part_checksum_bytes &&
@@ -251,8 +289,8 @@ Result<void> Memory::add_token(std::string_view token) {
   }
   if (is_good) return {};
   return fail(ErrorCode::invalid_argument,
-              "the session's token is damaged; pass it on unchanged, or begin a new session with "
-              "the token `none`",
+              "the session's token is damaged or cut short; pass it on unchanged, or begin a new "
+              "session with the token `none`",
               ErrorReason::bad_session);
 }
 

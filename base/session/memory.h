@@ -11,6 +11,7 @@
 #include "base/error.h"
 #include "base/ids.h"
 #include "base/session/floors.h"
+#include "base/session/limits.h"
 
 namespace coterie::session {
 
@@ -32,7 +33,8 @@ struct Scope {
 /// buckets, and at last for all sites. Not thread-safe.
 ///
 /// A token is a list of parts, separated by periods. Each part stands alone, so the union of the
-/// parts of two tokens is a token that demands all that both do.
+/// parts of two tokens is a token that demands all that both do. The first and the last part are
+/// marks, which show that the token is whole.
 class Memory {
  public:
   /// A request in progress.
@@ -47,8 +49,9 @@ class Memory {
 
   /// Adds the floors of a token. Errors: invalid_argument, too_large; some floors may be added.
   [[nodiscard]] Result<void> add_token(std::string_view token);
-  /// Returns at most limits::session_token_bytes characters that are safe in URLs and headers.
-  [[nodiscard]] std::string token() const;
+  /// Returns characters that are safe in URLs and headers. Their number is at most `room`, within
+  /// the limits for tokens.
+  [[nodiscard]] std::string token(std::size_t room = limits::session_token_bytes) const;
 
   [[nodiscard]] Asked ask(const Scope& scope) const;
   /// Takes the receipt for a request. Other requests may have ended since ask().
@@ -60,6 +63,7 @@ class Memory {
   struct Place {
     Scope scope;
     Holders holders;
+    std::uint64_t excused = 0;  // the sum of the floor's tags
 
     auto operator<=>(const Place&) const = default;
   };

@@ -304,7 +304,8 @@ Result<Reply> read_found(wire::Kind kind, BytesView body, const SessionUse& sess
   return ScanPage{.records = own_records(reply->entries),
                   .next = {Bytes(reply->cursor)},
                   .is_last = reply->cursor.empty(),
-                  .count = reply->count};
+                  .count = reply->count,
+                  .is_weak = reply->weak};
 }
 
 Result<Reply> read_scan(const ScanCall& scan, BytesView body, std::uint32_t partitions,
@@ -312,7 +313,8 @@ Result<Reply> read_scan(const ScanCall& scan, BytesView body, std::uint32_t part
   const auto reply = decode_in<wire::ScanReply>(session, body);
   if (!reply) return std::unexpected(reply.error());
   if (is_shaped(scan.options) && !reply->is_shaped) return lacks_shaped_scans();
-  ScanPage page{.records = own_records(reply->entries), .count = reply->count};
+  ScanPage page{
+      .records = own_records(reply->entries), .count = reply->count, .is_weak = reply->weak};
   const bool is_one_partition = !scan.range.partition_key.empty() || scan.range.partition;
   ScanPlace next{.partition = scan.partition, .cursor = Bytes(reply->cursor), .order = scan.order};
   if (reply->cursor.empty()) {

@@ -198,6 +198,7 @@ paths:
         "200":
           description: A page. It may be short or empty although more follow.
           headers:
+            Coterie-Weak: {$ref: "#/components/headers/Weak"}
             Coterie-Warning: {$ref: "#/components/headers/Warning"}
             Coterie-Session: {$ref: "#/components/headers/Session"}
           content:
@@ -535,7 +536,8 @@ components:
       in: header
       description: |
         The token of a session (docs/guides/sessions.md), or `none` to begin one. The answer has the next token.
-        Several tokens may be joined with periods. Requests that read and write no eventual records only pass the token on.
+        Several tokens may be joined with periods or commas, or be sent as several lines.
+        Requests that read and write no eventual records only pass the token on.
       schema: {type: string, maxLength: 24576}
     if_match:
       name: If-Match
@@ -570,6 +572,7 @@ components:
     Found:
       description: A page of a query. It may be short or empty although more follow.
       headers:
+        Coterie-Weak: {$ref: "#/components/headers/Weak"}
         Coterie-Session: {$ref: "#/components/headers/Session"}
       content:
         application/json:
@@ -730,6 +733,7 @@ components:
       properties:
         records: {type: array, items: {$ref: "#/components/schemas/Record"}}
         cursor: {type: [string, "null"], description: Null on the last page.}
+        weak: {const: true, description: Fewer owners were asked than the bucket's R.}
     KeyPage:
       type: object
       required: [records, cursor]
@@ -743,12 +747,14 @@ components:
               key: {$ref: "#/components/schemas/Bytes"}
               sort_key: {$ref: "#/components/schemas/Bytes"}
         cursor: {type: [string, "null"], description: Null on the last page.}
+        weak: {const: true, description: Fewer owners were asked than the bucket's R.}
     CountPage:
       type: object
       required: [count, cursor]
       properties:
         count: {type: integer, format: int64, description: The records of this page. Add up the counts of all pages.}
         cursor: {type: [string, "null"], description: Null on the last page.}
+        weak: {const: true, description: Fewer owners were asked than the bucket's R.}
     Deleted:
       type: object
       required: [deleted, done]

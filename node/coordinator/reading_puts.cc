@@ -64,7 +64,8 @@ bool ReadingPuts::has_all_floors(const Puts::Start& start, const Now& now) {
   auto floors = Floors::decode(start.put.session, start.key, {});
   if (!floors) return false;
   floors->set_standing(parts_.local.standing(start.placement.partition, {}, now.time));
-  return floors->breadth({.has_own_copy = true}) == Breadth::none;
+  const Floors::Found found{.has_own_copy = true};
+  return floors->breadth(found) == Breadth::none && !floors->needs_unexcused(found);
 }
 
 void ReadingPuts::on_read(std::uint64_t id, const SeenRecord& seen, const Now& now) {

@@ -32,8 +32,29 @@ void Coverage::add(std::span<const PartitionId> partitions, std::span<const Read
   for (const Reader& reader : readers) {
     const auto [at, is_new] = sources_.try_emplace(reader.source, known_.size());
     if (is_new) known_.push_back({.source = reader.source});
+    if (reader.is_wanted) wanted_.push_back(at->second);
     group.seats.push_back({.known = at->second, .place = reader.place});
   }
+}
+
+/// Like a get, a query counts a copy only in the configuration that the coordinator knows.
+bool Coverage::counts(const Known& known, PartitionId partition) const {
+  const std::vector<std::uint64_t>& theirs = known.configurations;
+  return partition.value < theirs.size() &&
+         (theirs[partition.value] == epoch_.configuration(partition).value ||
+          is_planted("index unfenced"));
+}
+
+bool Coverage::waits_for(const Source& source) const {
+  const State state = known_[sources_.at(source)].state;
+  return state == State::asked || state == State::doubted;
+}
+
+bool Coverage::has_heard(const Source& source, std::span<const PartitionId> partitions) const {
+  const Known& known = known_[sources_.at(source)];
+  return known.state == State::answered &&
+         (known.configurations.empty() ||
+          std::ranges::all_of(partitions, [&](PartitionId each) { return counts(known, each); }));
 }
 
 std::optional<Coverage::Gap> Coverage::gap_in(const Group& group, bool counts_asked) const {
@@ -52,12 +73,7 @@ std::optional<Coverage::Gap> Coverage::gap_in(const Group& group, bool counts_as
   for (const PartitionId partition : group.partitions) {
     transition::Places counted = for_all;
     for (const Seat& seat : group.seats) {
-      const std::vector<std::uint64_t>& theirs = known_[seat.known].configurations;
-      // Like a get, a query counts a copy only in the configuration that the coordinator knows.
-      const bool counts = partition.value < theirs.size() &&
-                          (theirs[partition.value] == epoch_.configuration(partition).value ||
-                           is_planted("index unfenced"));
-      if (counts) counted |= transition::Places{1} << seat.place;
+      if (counts(known_[seat.known], partition)) counted |= transition::Places{1} << seat.place;
     }
     if (!group.quorum.is_reached(counted)) return Gap{partition, counted};
   }
@@ -65,6 +81,14 @@ std::optional<Coverage::Gap> Coverage::gap_in(const Group& group, bool counts_as
 }
 
 std::optional<Source> Coverage::next() {
+  while (!wanted_.empty()) {
+    Known& known = known_[wanted_.back()];
+    wanted_.pop_back();
+    if (known.state != State::unasked) continue;
+    known.state = State::asked;
+    ++waiting_;
+    return known.source;
+  }
   for (; next_group_ < groups_.size(); ++next_group_) {
     const Group& group = groups_[next_group_];
     const auto gap = gap_in(group, true);

@@ -35,6 +35,7 @@ class Coverage {
   struct Reader {
     Source source;
     std::uint8_t place = 0;  ///< its bit in the quorum
+    bool is_wanted = false;  ///< if true, it is asked even if the quorum does not need it
   };
 
   explicit Coverage(const Epoch& epoch) : epoch_(epoch) {}
@@ -57,6 +58,10 @@ class Coverage {
   [[nodiscard]] std::optional<PartitionId> first_uncovered() const;
   /// Returns true if a shard was asked, and has neither answered nor failed.
   [[nodiscard]] bool is_waiting() const { return waiting_ > 0; }
+  /// Returns true if the shard was asked, and has neither answered nor failed.
+  [[nodiscard]] bool waits_for(const Source& source) const;
+  /// Returns true if the shard has answered for all these partitions.
+  [[nodiscard]] bool has_heard(const Source& source, std::span<const PartitionId> partitions) const;
   [[nodiscard]] std::size_t sources() const { return sources_.size(); }
 
  private:
@@ -82,13 +87,15 @@ class Coverage {
   };
 
   [[nodiscard]] std::optional<Gap> gap_in(const Group& group, bool counts_asked) const;
+  [[nodiscard]] bool counts(const Known& known, PartitionId partition) const;
   void settle(const Source& source, State state);
 
   const Epoch& epoch_;
   std::vector<Known> known_;
   std::map<Source, std::size_t> sources_;  // the indexes of known_
   std::vector<Group> groups_;
-  std::size_t next_group_ = 0;              // the groups before this one need no further shard
+  std::vector<std::size_t> wanted_;  // indexes of known_; these shards may not have been asked yet
+  std::size_t next_group_ = 0;       // the groups before this one need no further shard
   mutable std::size_t covered_groups_ = 0;  // the groups before this one have their quorums
   std::size_t waiting_ = 0;
 };

@@ -28,7 +28,7 @@ namespace coterie::service {
           .dead_at_ms = is_for_client ? ms_since_1970(now) : 0,
           .wants_outlines = scan.shape != wire::RangeShape::records && scan.session.empty(),
           .takes_reach = is_for_client,
-          .hashes_dead = scan.for_removal};
+          .hashes_dead = scan.for_removal || (!scan.session.empty() && !scan.descends)};
 }
 
 /// Fails if a member lacks wire::ranges_feature. Any member may become the coordinator of a scan,

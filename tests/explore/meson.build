@@ -196,6 +196,8 @@ foreach bug, cases : {
   'range ignores keys': 'ranges and gets*',
   'floor of any site': 'a session that changes sites*',
   'late receipt wins': 'a late answer*',
+  'all are excused': 'a session goes on*',
+  'query leaves no floor': 'a record that a query*',
 }
   plants += [['unit explore sessions', bug, explore_sessions, ['--abort-after=1', '--test-case=' + cases]]]
 endforeach

@@ -39,6 +39,26 @@ TEST_CASE("a session that changes sites reads no older data") {
             {.own_writes = 1, .other_writes = 1, .gets = 2, .ranges = 1, .has_sites = true}) == "");
 }
 
+TEST_CASE("a session goes on without the owners that have always been away") {
+  CHECK(violation_of({.own_writes = 2,
+                      .other_writes = 1,
+                      .gets = 2,
+                      .forgets = true,
+                      .checks_progress = true}) == "");
+  CHECK(violation_of({.own_writes = 2,
+                      .other_writes = 1,
+                      .gets = 2,
+                      .forgets = true,
+                      .has_two_owners = true,
+                      .checks_progress = true}) == "");
+}
+
+TEST_CASE("a record that a query has left out does not return") {
+  CHECK(violation_of(
+            {.other_writes = 2, .gets = 1, .ranges = 1, .queries = 2, .checks_progress = true}) ==
+        "");
+}
+
 TEST_CASE("a late answer does not undo the floor of a later call") {
   CHECK(violation_of({.own_writes = 2, .other_writes = 1, .gets = 3, .has_late_receipts = true}) ==
         "");

@@ -26,7 +26,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
             return self.send_error(504)
         self.send_response_only(status)
         for name, value in headers:
-            if name not in ("Transfer-Encoding", "Connection"):
+            if name == "Coterie-Session" and fault in ("no token", "half token"):
+                if fault == "half token":
+                    self.send_header(name, value.rpartition(".")[0])
+            elif name not in ("Transfer-Encoding", "Connection"):
                 self.send_header(name, value)
         self.end_headers()
         self.wfile.write(answer)

@@ -7,6 +7,7 @@ import unittest
 import urllib.request
 from unittest import mock
 
+from faulty_proxy import FaultyProxy
 from local_nodes import LocalNodes, async_client, coterie
 
 from cluster import wait_until
@@ -144,6 +145,45 @@ class OneSite(WithNodes):
         lengths = [len(call.kwargs["headers"]["Coterie-Session"]) for call in calls.call_args_list]
         self.assertTrue(3800 < max(lengths) <= 7000, lengths)
 
+    def test_weak_writes_go_on_while_owners_are_away(self):
+        for away, connect in (("3", coterie.Client), ("1", async_client)):
+            self.cut(away)
+            for kind in KINDS:
+                bucket = self.at(1, kind, connect, w=1, session=coterie.Session())
+                keys = [f"{self.key}-{away}-{number}" for number in range(160)]
+                for key in keys[:80]:
+                    bucket.put(key, "v")
+                results = bucket.batch([coterie.Request.put(key, "v") for key in keys[80:]])
+                self.assertEqual({type(result) for result in results}, {coterie.Written})
+                bucket.delete(keys[1])
+                self.assertEqual([bucket.get(key).text for key in keys[:2]], ["v", None])
+
+    def test_a_write_whose_answer_lacks_its_token_is_in_doubt(self):
+        proxy = self.enterContext(FaultyProxy(self.nodes.address(1)))
+        for connect, fault in ((coterie.Client, "no token"), (async_client, "half token")):
+            client = self.enterContext(connect(proxy.address, discover=False))
+            bucket = client.bucket("merge", session=self.session)
+            put = coterie.Request.put(self.key, "v", sort_key="s")
+            for method, call, argument in (("POST", bucket.increment, self.key),
+                                           ("POST", bucket.batch, [put]),
+                                           ("DELETE", bucket.delete, self.key),
+                                           ("DELETE", bucket.delete_range, self.key)):
+                proxy.faults = [(method, fault)]
+                self.assertRaises(coterie.UnknownOutcome, call, argument)
+            proxy.faults = [("GET", fault)]
+            with self.assertRaisesRegex(coterie.Error, "outside its session") as caught:
+                bucket.get(self.key)
+            self.assertNotIsInstance(caught.exception, coterie.UnknownOutcome)
+
+    def test_a_token_that_is_cut_short_is_refused(self):
+        self.at(1).put(self.key, "v")
+        token = self.session.token
+        for size in range(1, len(token)):
+            with self.assertRaises(coterie.BadSession, msg=size):
+                self.at(1, session=coterie.Session(token[:size])).get(self.key)
+        of_release_0_4 = ".".join(token.split(".")[1:-1])
+        self.assertEqual(coterie.Session(of_release_0_4).token, token)
+
     def test_bad_tokens_are_refused(self):
         for token in ("", "a b", "x\r\nEvil: 1"):
             self.assertRaises(coterie.BadSession, coterie.Session, token)
@@ -151,6 +191,47 @@ class OneSite(WithNodes):
         with self.assertRaisesRegex(coterie.BadSession, "token is damaged"):
             self.at(1, session=coterie.Session("AAAAAAAA")).put(self.key, "v")
         self.assertIsNone(self.at(1, r="all").get(self.key).text)
+
+
+class WithoutRepair(WithNodes):
+    """Neither hints nor comparisons bring the owners together."""
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        for file in cls.nodes.directory.glob("nodes/node*/node.toml"):
+            file.write_text(file.read_text() + "[anti_entropy]\nenabled = false\n")
+        cls.nodes.local("restart")
+        cls.nodes.admin("index create lww by_tag --field tag --wait")
+        cls.nodes.admin("handoff pause")
+
+    def test_a_record_that_a_page_has_left_out_does_not_return(self):
+        pages = [(kind, lambda bucket, key: list(bucket.range(key))) for kind in KINDS] + [
+            ("siblings", lambda bucket, key: bucket.count(key)),
+            ("lww", lambda bucket, key: list(bucket.range(key, descending=True))),
+            ("lww", lambda bucket, key: list(bucket.find("by_tag", key)))]
+        cases = [(kind, f"{self.key}-{at}", read, coterie.Session())
+                 for at, (kind, read) in enumerate(pages)]
+        # Node 2 misses the puts, and only node 1 has the deletes.
+        self.cut(2)
+        for kind, key, _, _ in cases:
+            self.at(1, kind, session=None).put(key, json.dumps({"tag": key}))
+        self.cut(1)
+        for kind, key, _, _ in cases:
+            self.at(1, kind, w=1, session=None).delete(key)
+        self.nodes.local("kill 3")
+        self.nodes.local("heal")
+        for kind, key, read, session in cases:
+            self.assertFalse(read(self.at(1, kind, session=session, timeout=30), key))
+            # The session goes on without node 3.
+            self.assertFalse(read(self.at(2, kind, session=session, timeout=30), key))
+            self.at(2, kind, session=session).put(key + "-other", "v")
+        self.cut(1)
+        self.nodes.local("start 3")
+        *ranges, (kind, key, _, session) = cases
+        self.refuses("needs all", lambda: self.at(3, kind, session=session).get(key))
+        for kind, key, _, session in ranges:
+            self.assertFalse(self.at(3, kind, session=session, timeout=30).get(key))
 
 
 class TwoSites(WithNodes):

@@ -738,6 +738,21 @@ class ApiInSessions(WithCluster):
         self.gives("invalid_argument", words="only the get of one key",
                    answer=self.http.send("GET", "/v1/buckets/default/keys", None, at_least))
 
+    def test_a_page_of_fewer_owners_than_the_bucket_asks_for_is_weak(self):
+        self.cluster.create("tagged")
+        self.cluster.admin("index", "create", "tagged", "by_tag", "--field", "tag")
+        index, keys = "/v1/buckets/tagged/indexes/by_tag", "/v1/buckets/tagged/keys"
+        self.cluster.wait_for(index)
+        self.gives(204, self.http.send("PUT", key_path("tagged", "k"), '{"tag": "x"}', w="all"))
+        for path, query in ((index, {}), (keys, {}), (keys, {"key": "k"}), (keys, {"key": "no"})):
+            for shape in ({}, {"only": "keys"}, {"only": "count"}):
+                for r, weak in ((1, True), (2, None)):
+                    page = self.http.send("GET", path, r=r, **query, **shape)
+                    self.assertEqual(page.json.get("weak"), weak)
+                    self.assertEqual(page.headers.get("Coterie-Weak"), weak and "true")
+                    for record in [] if shape else page.json["records"]:
+                        self.assertEqual(record.get("weak"), weak)
+
     def test_another_cluster_refuses_a_token(self):
         self.token, key, keys = "none", key_path("default", "k"), "/v1/buckets/default/keys"
         self.gives(204, self.in_session("PUT", key, "v"))

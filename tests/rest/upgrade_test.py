@@ -5,7 +5,7 @@ import unittest
 
 from http_cluster import HttpCluster, key_path
 from cluster import wait_until
-from releases import LAST_OF_0_2, node_of
+from releases import LAST, LAST_OF_0_2, node_of
 from safe_cluster import SafeCluster
 
 KEYS = [f"k{i}" for i in range(40)]
@@ -53,6 +53,37 @@ class Upgrade(unittest.TestCase):
             read = http.send("GET", key_path("default", key), r="all")
             self.assertEqual(read.status, 200 if written.status == 204 else 404)
         self.assertEqual(outcomes, {204, "unsupported_version"})
+
+    def test_a_node_of_the_last_release_heeds_the_tokens_of_a_lone_new_node(self):
+        cluster = self.enterContext(HttpCluster())
+        lone, other, old = cluster.peers
+        old.program = node_of(LAST)
+        cluster.start()
+        token = "none"
+
+        def send(http, method, key, body=None, **query):
+            nonlocal token
+            answer = http.send(method, key_path("newest", key), body, {"Coterie-Session": token},
+                               **query)
+            token = answer.headers["Coterie-Session"]
+            return answer.outcome
+
+        other.terminate()
+        old.terminate()
+        keys = [f"weak{number}" for number in range(80)]
+        with cluster.client(0) as http:
+            self.assertEqual({send(http, "PUT", key, "v", w=1) for key in keys}, {204})
+        lone.terminate()
+        other.start()
+        old.start()
+        cluster.wait_for("/v1/buckets/newest")
+        with cluster.client(2) as http:
+            for key in (keys[0], keys[-1]):
+                self.assertIn(send(http, "GET", key, r=1), ("unavailable", "expired"))
+        lone.start()
+        for at in (2, 1):
+            with cluster.client(at) as http:
+                wait_until(lambda: send(http, "GET", keys[at], r=1) == 200, "a read of all owners")
 
 
 if __name__ == "__main__":

@@ -101,6 +101,7 @@ struct LocalPut {
 struct SessionStanding {
   std::uint32_t cluster = 0;  ///< as in session::Demand
   std::uint64_t epoch = 0;
+  std::uint64_t ring = 0;  ///< for session::tag_of()
   session::Holders own_site = session::Holders::majority_in({});
   std::uint64_t horizon_ms = 0;         ///< of this node's copy
   std::uint64_t lowest_horizon_ms = 0;  ///< as in session::Receipt

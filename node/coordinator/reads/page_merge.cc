@@ -239,7 +239,7 @@ bool Operation::may_lack(BytesView key) const {
 }
 
 bool Operation::may_lack_half_deleted() const {
-  if (!is_for_removal || is_planted("dead records agree")) return false;
+  if ((!is_for_removal && !floors) || is_planted("dead records agree")) return false;
   std::optional<std::uint64_t> hash;
   for (const Page& page : pages) {
     if (page.read != Read::answered) continue;

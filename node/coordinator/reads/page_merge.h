@@ -99,7 +99,8 @@ struct Operation : Asked, ReadAttempt {
   [[nodiscard]] std::optional<BytesView> next_key(std::optional<BytesView> reach) const;
   /// Returns true if an owner may have left out its record of `key`, which is the next key.
   [[nodiscard]] bool may_lack(BytesView key) const;
-  /// Returns true if the owners may have left out a dead record that a removal must delete again.
+  /// Returns true if the owners may have left out a dead record that a removal must delete again,
+  /// or that a session must repair.
   [[nodiscard]] bool may_lack_half_deleted() const;
 };
 

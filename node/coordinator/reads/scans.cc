@@ -69,7 +69,8 @@ void Scans::set_range(Asked& asked, const Start& start, KeyRange rest, WallTime 
   asked.has_partition_key = !scan.partition_key.empty();
   asked.durability = start.bucket.durability;
   // Owners hash their dead records only in ascending order.
-  asked.dead_at_ms = scan.for_removal && scan.descends ? 0 : milliseconds_of(dead_at);
+  const bool compares_dead = scan.for_removal || !scan.session.empty();
+  asked.dead_at_ms = compares_dead && scan.descends ? 0 : milliseconds_of(dead_at);
   asked.limit_records = scan.limit_records == 0 ? most : std::min(scan.limit_records, most);
   asked.backup = scan.backup;
   asked.bucket = start.bucket.id;
@@ -206,11 +207,17 @@ void Scans::advance(std::uint64_t id, Operation& operation, const Now& now) {
 bool Scans::widen_for_session(Operation& operation) {
   const Floors& floors = *operation.floors;
   const bool has_own_copy = operation.pages[operation.owners.self].read == Read::answered;
-  const Breadth breadth = std::max(floors.breadth({.has_own_copy = has_own_copy}),
-                                   operation.is_everywhere() ? Breadth::none : Breadth::own_site);
+  const Floors::Found found{.has_own_copy = has_own_copy};
+  Breadth breadth = std::max(floors.breadth(found),
+                             operation.is_everywhere() ? Breadth::none : Breadth::own_site);
   operation.widen(needed_for(breadth, operation.owners.groups), operation.owners);
   operation.quorum = operation.owners.of_read(operation.r, operation.r_sites);
-  if (operation.quorum.is_reached(operation.answered())) return false;
+  if (operation.quorum.is_reached(operation.answered())) {
+    const auto named = floors.unexcused(found, operation.owners);
+    if (!named || named->is_reached(operation.answered())) return false;
+    operation.quorum = *named;
+    breadth = Breadth::all;
+  }
   operation.widened_to = breadth;
   ++parts_.counters.widened;
   return true;
@@ -279,7 +286,7 @@ wire::ReplicaScan Scans::message_to(const Operation& operation, std::uint8_t own
           .dead_at_ms = operation.dead_at_ms,
           .wants_outlines = operation.shape != wire::RangeShape::records && !operation.floors,
           .takes_reach = is_for_client,
-          .hashes_dead = operation.is_for_removal};
+          .hashes_dead = operation.is_for_removal || operation.floors.has_value()};
 }
 
 void Scans::ask(std::uint64_t id, Operation& operation, std::uint8_t owner) {
@@ -525,7 +532,8 @@ void Scans::reply(std::uint64_t id, Operation& operation, Merged merged, BytesVi
                                       .count = static_cast<std::uint32_t>(count),
                                       .is_shaped = operation.descends ||
                                                    operation.shape != wire::RangeShape::records,
-                                      .receipt = receipt});
+                                      .receipt = receipt,
+                                      .weak = operation.is_weak && !operation.is_linearizable});
   release(id, operation);
 }
 

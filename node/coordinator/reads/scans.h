@@ -18,7 +18,8 @@ namespace coterie::coordinator {
 ///
 /// Owners leave out their deleted and expired records. If such a page lacks a key that another one
 /// has, the scan cannot tell a tombstone from a missed write. It then asks again for all records.
-/// The scan of a delete also does so if the hashes of the records that were left out differ.
+/// The scan of a delete or of a session also does so if the hashes of the records that were left
+/// out differ.
 ///
 /// In a linearizable bucket, a page contains all records of a register if the register is small and
 /// the owners agree on it. Any other register appears as one entry without a value, and must be

@@ -15,22 +15,33 @@ SessionGet::Step SessionGet::next_step(const GetState& get) const {
   const Owners& owners = get.owners;
   const Record record = get.result.decoded();
   const Places settled = get.settled();
-  const Floors::Found found{.record = &record, .has_own_copy = (settled & only(owners.self)) != 0};
-  const Breadth breadth = floors_.breadth(found);
+  const Floors::Found found{.record = &record,
+                            .has_own_copy = (settled & only(owners.self)) != 0,
+                            .meets_each_majority = meets_each_majority(owners.groups, settled)};
+  Breadth breadth = floors_.breadth(found);
   const Needed needed = needed_for(breadth, owners.groups);
-  std::optional quorum =
+  PlaceQuorum quorum =
       PlaceQuorum::of_read(owners.groups, needed.of_readers(owners.groups.stage), needed.sites);
-  const bool is_session_met = breadth == Breadth::none || quorum->is_reached(settled);
+  bool is_session_met = breadth == Breadth::none || quorum.is_reached(settled);
+  if (const auto named = is_session_met ? floors_.unexcused(found, owners) : std::nullopt) {
+    quorum = *named;
+    breadth = Breadth::all;
+    is_session_met = quorum.is_reached(settled);
+  }
   if (is_session_met) {
     if (floors_.covers_context(record)) return {.is_new_enough = true};
-    quorum = quorum_for_context(get, record);
-    if (quorum && quorum->is_reached(settled)) return {.is_new_enough = true};
+    // The context may come from a weak request, whose version only one owner has.
+    quorum = PlaceQuorum::of_read(owners.groups, owners.readers());
+    if (quorum.is_reached(settled) &&
+        floors_.may_be_purged(record, get.resolver, get.purged, has_hints_)) {
+      return {.is_new_enough = true};
+    }
   }
   const Places hoped_for = get.hoped_for();
   const Places idle = get.reads.in(GetState::Read::idle);
-  if (quorum) {
-    if (quorum->is_reached(hoped_for)) return {};
-    if (const auto owner = get.first_among(idle & quorum->worth_asking(hoped_for)))
+  if (!quorum.is_reached(settled)) {
+    if (quorum.is_reached(hoped_for)) return {};
+    if (const auto owner = get.first_among(idle & quorum.worth_asking(hoped_for)))
       return {.ask = owner};
   }
   // If too few owners are left, one of them may still have a record that is new enough.
@@ -43,21 +54,6 @@ SessionGet::Step SessionGet::next_step(const GetState& get) const {
                         : Floors::why(breadth);
   why += "; " + count_in_words(owners, hoped_for) + " answered";
   return {.failure = get.last_error.empty() ? why : why + ": " + get.last_error};
-}
-
-/// Returns the owners whose answers are final, although they do not cover the request's context.
-/// Returns nullopt if there are none, because the version may lie in the hint of a fallback.
-std::optional<PlaceQuorum> SessionGet::quorum_for_context(const GetState& get,
-                                                          const Record& record) const {
-  const transition::Groups& groups = get.owners.groups;
-  const std::uint32_t all = get.owners.readers();
-  // The context may come from a weak request, whose version only a minority has.
-  const bool may_be_purged = floors_.may_be_purged(record, get.purged);
-  if (has_hints_ && !may_be_purged) return std::nullopt;
-  if (has_hints_ || !may_be_purged) return PlaceQuorum::of_read(groups, all);
-  if (has_site_quorums_) return PlaceQuorum::of_read(groups, 1, SiteQuorum::each);
-  return PlaceQuorum::of_read(groups,
-                              std::max(all - std::min<std::uint32_t>(get.w, all) + 1, all / 2 + 1));
 }
 
 /// Returns true if the session must remember the result, because some owner may lack it.
@@ -86,6 +82,9 @@ Bytes SessionGet::receipt(Parts& parts, const GetState& get, const Record& recor
   out.is_everywhere = !has_floor;
   out.supersedes = true;
   if (has_floor) out.floor.dots = floor_dots(record, get.resolver);
+  if (!out.floor.dots.empty() && out.floor.holders == session::Holders::some_owner()) {
+    out.floor.excused = tags_without(holders, get.owners, floors_.standing());
+  }
   // What only the session claims to know must not reach other sessions.
   if (has_floor && site_majority(get.owners.groups).is_reached(holders)) {
     parts.spread.add(get.key, get.result.digest);

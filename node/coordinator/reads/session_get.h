@@ -17,9 +17,7 @@ namespace coterie::coordinator {
 class SessionGet {
  public:
   SessionGet(Floors floors, const Bucket& bucket)
-      : floors_(std::move(floors)),
-        has_hints_(bucket.sloppy),
-        has_site_quorums_(bucket.has_site_quorums()) {}
+      : floors_(std::move(floors)), has_hints_(bucket.sloppy) {}
 
   /// Call this at the start of each attempt, before the own copy is read.
   void read_standing(LocalReplica& local, const GetState& get, Instant now);
@@ -41,15 +39,12 @@ class SessionGet {
                               Places holders, const Now& now) const;
 
  private:
-  [[nodiscard]] std::optional<PlaceQuorum> quorum_for_context(const GetState& get,
-                                                              const Record& record) const;
   [[nodiscard]] bool needs_floor(const GetState& get) const;
   [[nodiscard]] bool is_spread(const Parts& parts, const GetState& get, const Record& record,
                                Places holders) const;
 
   Floors floors_;
   bool has_hints_;  // true in a sloppy bucket, also if this read is strict
-  bool has_site_quorums_;
 };
 
 }  // namespace coterie::coordinator

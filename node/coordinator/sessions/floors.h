@@ -13,6 +13,8 @@
 
 namespace coterie::coordinator {
 
+struct Owners;
+
 /// The owners that a read must ask if nothing else shows that it meets a floor. Each value includes
 /// the ones before it.
 enum class Breadth : std::uint8_t {
@@ -26,6 +28,13 @@ enum class Breadth : std::uint8_t {
 [[nodiscard]] transition::Needed needed_for(Breadth breadth, const transition::Groups& groups);
 /// Returns the owners that must hold a version, so that its floor can name this node's site.
 [[nodiscard]] transition::PlaceQuorum site_majority(const transition::Groups& groups);
+/// Returns true if `answered` includes an owner of each site_majority(). With an even number of
+/// owners, half of them are enough.
+[[nodiscard]] bool meets_each_majority(const transition::Groups& groups,
+                                       transition::Places answered);
+/// Returns the tags of all owners but `holders`, for session::Floor::excused.
+[[nodiscard]] session::NodeTags tags_without(transition::Places holders, const Owners& owners,
+                                             const SessionStanding& standing);
 /// Returns the dots of a floor for the record. Returns none if they are too many.
 [[nodiscard]] SmallVector<session::FloorDot, 2> floor_dots(const Record& record, Resolver resolver);
 
@@ -46,15 +55,23 @@ class Floors {
   struct Found {
     const Record* record = nullptr;  ///< null for a range
     bool has_own_copy = false;
+    bool meets_each_majority = false;  ///< see that function
   };
-  /// Returns the owners whose answers meet all floors of the session.
+  /// A read meets all floors if it has the owners of breadth(), and those of unexcused().
   [[nodiscard]] Breadth breadth(const Found& found) const;
+  /// Returns the owners for the floors that excuse some nodes, or nullopt if these need none.
+  [[nodiscard]] std::optional<transition::PlaceQuorum> unexcused(const Found& found,
+                                                                 const Owners& owners) const;
+  /// Returns true if `found` lacks a floor that excuses some nodes.
+  [[nodiscard]] bool needs_unexcused(const Found& found) const;
   /// Returns true if another owner's record could meet the floors that `found` does not.
   [[nodiscard]] bool may_be_covered(const Found& found) const;
   [[nodiscard]] bool covers_context(const Record& record) const;
   /// Returns false if a purge cannot be the reason why the record does not cover the context.
-  /// `purged` is the highest generation that an owner has reported.
-  [[nodiscard]] bool may_be_purged(const Record& record, Generation purged) const;
+  /// `purged` is the highest generation that an owner has reported. `has_hints` says that the
+  /// version may lie only in the hint of a fallback.
+  [[nodiscard]] bool may_be_purged(const Record& record, Resolver resolver, Generation purged,
+                                   bool has_hints) const;
   /// Returns true if the session knows already that a majority in this site holds this version.
   [[nodiscard]] bool knows_as_spread(const SmallVector<session::FloorDot, 2>& dots) const;
 

@@ -110,10 +110,11 @@ Bytes context_again(const Puts::Start& start, const Record* record,
 
 /// Returns the receipt for a session's put, as if a majority held it. `minted` is the record that
 /// the put has made, or empty for a retry.
-session::Receipt receipt_of_put(LocalReplica& local, const Puts::Start& start, const Dot& dot,
-                                BytesView minted, const Now& now) {
-  session::Receipt receipt =
-      receipt_of(local.standing(start.placement.partition, {}, now.time), now, true);
+session::Receipt receipt_of_put(LocalReplica& local, const Puts::Start& start, const Owners& owners,
+                                const Dot& dot, BytesView minted, const Now& now) {
+  const SessionStanding standing = local.standing(start.placement.partition, {}, now.time);
+  session::Receipt receipt = receipt_of(standing, now, true);
+  receipt.floor.excused = tags_without(only(owners.self), owners, standing);
   // The new floor may replace the session's older floors for the key only if this put has read the
   // key first. A put in a bucket with siblings does not read it, and neither does a retry.
   receipt.supersedes = start.bucket.resolver != Resolver::siblings && !minted.empty();
@@ -219,7 +220,7 @@ void Puts::mint(const Start& start, const Owners& owners, Needed w, const Now& n
   put->timestamp = minted->timestamp;
   if (!start.put.session.empty()) {
     put->digest = digest_of_encoded(minted->record);
-    put->receipt = receipt_of_put(parts_.local, start, minted->dot, minted->record, now);
+    put->receipt = receipt_of_put(parts_.local, start, owners, minted->dot, minted->record, now);
   }
   replication_.replicate(*put, Replication::Message::of(*minted), now);
 }
@@ -294,7 +295,7 @@ void Puts::send_again(const Start& start, const Owners& owners, Needed w,
   put->dot = known.dot;
   put->timestamp = known.timestamp;
   if (!start.put.session.empty())
-    put->receipt = receipt_of_put(parts_.local, start, known.dot, {}, now);
+    put->receipt = receipt_of_put(parts_.local, start, owners, known.dot, {}, now);
   put->context = context_again(start, is_here ? &*record : nullptr, known);
   if (is_here && !start.bucket.is_merging()) {
     put->siblings =

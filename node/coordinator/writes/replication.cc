@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/planted.h"
+#include "base/session/limits.h"
 #include "base/spare_buffers.h"
 #include "node/coordinator/common/asked_quorum.h"
 #include "node/coordinator/common/move_on.h"
@@ -22,9 +23,20 @@ Bytes version_of(const RunningPut& put) {
 }
 
 /// `is_spread` says whether a majority in this node's site holds the put.
-Bytes encode_receipt(session::Receipt receipt, bool is_spread) {
+Bytes encode_receipt(const RunningPut& put, bool is_spread) {
+  session::Receipt receipt = *put.receipt;
   if (!is_spread) receipt.floor.holders = session::Holders::some_owner();
+  if (is_spread || (put.yes & only(put.owners.self)) == 0) receipt.floor.excused.clear();
   return encode(receipt);
+}
+
+/// Returns true if a session's put will probably soon have a majority. Its floor then lets the
+/// session go on without any one owner.
+bool awaits_majority(const RunningPut& put) {
+  if (put.awaited == 0) return false;
+  const transition::PlaceQuorum majority = site_majority(put.owners.groups);
+  return !majority.is_reached(put.yes) &&
+         majority.is_reached(put.yes | (put.hoped_for(false) & put.awaited));
 }
 
 /// Records how many nodes acknowledged a finished put, in case the client retries it. If the
@@ -54,6 +66,7 @@ void RunningPut::reset() {
   recycle(outcomes);
   sent_again.fill(0);
   stale = 0;
+  awaited = 0;
   relayed = 0;
   hinted = 0;
   keepers = 0;
@@ -284,7 +297,7 @@ void Replication::leave_hint(const RunningPut& put, std::size_t owner) {
 /// longer be reached, and ends the put once all owners have answered.
 void Replication::settle(RunningPut& put) {
   const bool was_answered = put.is_answered;
-  if (!was_answered && put.quorum.is_reached(put.yes)) answer(put);
+  if (!was_answered && put.quorum.is_reached(put.yes) && !awaits_majority(put)) answer(put);
   if (!put.is_answered && !can_reach_w(put)) give_up(put, put.last_error);
   if (!put.is_waiting()) {
     finish(put);
@@ -313,7 +326,7 @@ void Replication::answer(const RunningPut& put, ClientHandle client, bool is_wea
   }
   const bool is_spread = put.receipt && site_majority(put.owners.groups).is_reached(put.yes);
   if (is_spread && put.digest != 0) parts_.spread.add(put.key, put.digest);
-  const Bytes receipt = put.receipt ? encode_receipt(*put.receipt, is_spread) : Bytes();
+  const Bytes receipt = put.receipt ? encode_receipt(put, is_spread) : Bytes();
   reply.receipt = receipt;
   Bytes version = put.outcomes.empty() ? Bytes() : version_of(put);
   reply.version = version;
@@ -357,11 +370,27 @@ bool Replication::stand_in(RunningPut& put) {
   return false;
 }
 
-void Replication::add_late_timer(const RunningPut& put, const Now& now) {
-  if (put.owners.total == put.owners.count) return;
-  const Instant when = now.time + limits::stand_in_patience;
+/// The timer starts the fallbacks, and ends a session's wait for a majority.
+void Replication::add_late_timer(RunningPut& put, const Now& now) {
+  const Owners& owners = put.owners;
+  const bool has_fallbacks = owners.total != owners.count;
+  const bool may_wait =
+      put.receipt && put.late == 0 &&
+      (has_fallbacks || put.w.is_below(owners.groups.needed_for(SiteQuorum::local)));
+  if (!has_fallbacks && !may_wait) return;
+  const Instant when =
+      now.time + (has_fallbacks ? Duration(limits::stand_in_patience)
+                                : std::min<Duration>(limits::session_spread_timeout,
+                                                     (put.deadline - now.time) / 4));
   if (when >= put.deadline) return;
   parts_.timers.add(when, make_tag(put.tag(Purpose::hedge)));
+  if (!may_wait) return;
+  put.awaited = only(owners.self);
+  const Placement placement = parts_.outbox.placement(put.partition, false, true);
+  for (const Owner& owner : placement.owners) {
+    const std::size_t place = owners.place_of(owner.node);
+    if (place < owners.count && owner.reach < Reach::silent) put.awaited |= only(place);
+  }
 }
 
 void Replication::on_late(std::uint64_t id, const Now& now) {

@@ -36,7 +36,8 @@ struct AskedPut {
   bool is_weak = false;
   bool wants_evidence = false;
   bool has_stamp = false;
-  /// Only in a session. It names `own_site` as its holders until the put is answered.
+  /// Only in a session. Until the put is answered, it names `own_site` as its holders, and also
+  /// excuses all other owners.
   std::optional<session::Receipt> receipt;
   std::uint64_t digest = 0;  // of the minted record; only in a session
 };
@@ -58,6 +59,8 @@ struct RunningPut : AskedPut, PutVotes {
   // The nodes that refused the put because they have a newer configuration. The put waits until
   // this node has that configuration too.
   transition::Places stale = 0;
+  // A session's put may wait for these owners although it has W votes.
+  transition::Places awaited = 0;
   transition::Places relayed = 0;  // the owners that were asked only through a relay
   transition::Places hinted = 0;   // the owners for which a relay has stored a hint
   transition::Places keepers = 0;  // the relays that have stored these hints
@@ -155,7 +158,7 @@ class Replication {
   // These functions let fallbacks stand in for owners.
   [[nodiscard]] bool can_reach_w(RunningPut& put);
   [[nodiscard]] bool stand_in(RunningPut& put);
-  void add_late_timer(const RunningPut& put, const Now& now);
+  void add_late_timer(RunningPut& put, const Now& now);
 
   // If the owners change during a put, these functions continue it with the new owners.
   [[nodiscard]] bool wait_for_ring(const TagParts& tag, RunningPut& put, const Error& error,

@@ -6,6 +6,7 @@
 
 #include "base/limits/account_limits.h"
 #include "base/session/limits.h"
+#include "base/text/text.h"
 #include "node/ports/rest/formats/answers.h"
 #include "node/ports/rest/formats/limits.h"
 #include "node/ports/rest/formats/texts.h"
@@ -101,20 +102,29 @@ bool Exchange::find_route() {
 }
 
 bool Exchange::read_session() {
-  for (const auto& [name, token] : request_.headers) {
-    if (name != "coterie-session") continue;
-    if (!session_) session_.emplace(limits::session_joined_bytes);
-    if (const auto added = session_->add_token(token); !added) {
+  const std::string* lines = http::find_value(request_.headers, "coterie-session");
+  if (lines == nullptr) return true;
+  session_.emplace(limits::session_joined_bytes);
+  // Several header lines arrive as one list with commas.
+  for (std::size_t from = 0; from <= lines->size();) {
+    const std::size_t end = std::min(lines->find(',', from), lines->size());
+    const auto added =
+        session_->add_token(trimmed(std::string_view(*lines).substr(from, end - from)));
+    if (!added) {
       session_.reset();
       refuse(added.error());
       return false;
     }
+    from = end + 1;
   }
   return true;
 }
 
-Bytes Exchange::session_line() const {
-  return session_ ? "Coterie-Session: " + session_->token() + "\r\n" : Bytes();
+/// `other_bytes` is the size of the answer's other headers.
+Bytes Exchange::session_line(std::size_t other_bytes) const {
+  if (!session_) return {};
+  constexpr std::size_t most = limits::session_answer_head_bytes;
+  return "Coterie-Session: " + session_->token(most - std::min(most, other_bytes)) + "\r\n";
 }
 
 void Exchange::find_bucket(Duration waited) {
@@ -221,10 +231,11 @@ std::string Exchange::warning() const {
 
 void Exchange::respond(int status, std::string_view lines, BytesView body) {
   if (lifeline_.is_cut()) return;
-  Bytes more = session_line();
+  Bytes more;
   if (const std::string text = warning(); !text.empty()) {
     more.append("Coterie-Warning: ").append(text).append("\r\n");
   }
+  if (session_) more += session_line(lines.size() + more.size());
   if (!more.empty()) lines = more.insert(0, lines);
   connection_.begin_answer(status, lines, request_.method == "HEAD" ? BytesView() : body,
                            body.size());
@@ -232,8 +243,8 @@ void Exchange::respond(int status, std::string_view lines, BytesView body) {
   if (body.size() > limits::http_early_body_bytes) bound_unread();
 }
 
-void Exchange::respond(Bytes json) {
-  respond(200, head(), json += '\n');
+void Exchange::respond(Bytes json, bool is_weak) {
+  respond(200, head().append(is_weak ? weak_line : ""), json += '\n');
 }
 
 void Exchange::refuse(const Error& error, std::string_view lines, int status) {
@@ -255,9 +266,8 @@ void Exchange::stream(Bytes line) {
     connection_.send(std::move(line));
   } else {
     // The last header makes nginx pass each line on at once.
-    connection_.begin_answer(
-        200, head("application/x-ndjson") + session_line() + "X-Accel-Buffering: no\r\n", line,
-        std::nullopt);
+    const Bytes lines = head("application/x-ndjson") + "X-Accel-Buffering: no\r\n";
+    connection_.begin_answer(200, lines + session_line(lines.size()), line, std::nullopt);
   }
   if (is_large) bound_unread();
 }

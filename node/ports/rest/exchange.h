@@ -79,7 +79,7 @@ class Exchange {
   [[nodiscard]] static Bytes head(std::string_view content_type = "application/json");
   void respond(int status, std::string_view lines, BytesView body);
   /// Answers with the status 200. It adds a line end.
-  void respond(Bytes json);
+  void respond(Bytes json, bool is_weak = false);
   /// `lines` are further headers. If `status` is 0, it follows from the error. In a stream, the
   /// error becomes the last line.
   void refuse(const Error& error, std::string_view lines = {}, int status = 0);
@@ -92,7 +92,7 @@ class Exchange {
  private:
   [[nodiscard]] bool find_route();
   [[nodiscard]] bool read_session();
-  [[nodiscard]] Bytes session_line() const;
+  [[nodiscard]] Bytes session_line(std::size_t other_bytes) const;
   void find_bucket(Duration waited);
   void read_body();
   [[nodiscard]] bool fits(std::uint64_t body_bytes);

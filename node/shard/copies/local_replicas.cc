@@ -20,6 +20,7 @@ void LocalReplicas::set_epoch(const std::shared_ptr<const Epoch>& epoch, NodeId 
   held_.set_epoch(epoch, self, shard, shards, now);
   fallbacks_.set_epoch(epoch, self);
   own_site_ = session::Holders::majority_in(site_in_ring(*epoch, self));
+  ring_ = epoch->sum_of_configurations();
 }
 
 coordinator::SessionStanding LocalReplicas::standing(PartitionId partition, BytesView key,
@@ -28,6 +29,7 @@ coordinator::SessionStanding LocalReplicas::standing(PartitionId partition, Byte
   if (session_at) horizons.want(*session_at);
   coordinator::SessionStanding out{.cluster = session::tag_of(held_.epoch().cluster()),
                                    .epoch = held_.epoch().number().number,
+                                   .ring = ring_,
                                    .own_site = own_site_,
                                    .lowest_horizon_ms = horizons.lowest_ms()};
   if (const replica::PartitionCopy* copy = held_.copy(partition)) {

@@ -107,6 +107,7 @@ class LocalReplicas final : public coordinator::LocalReplica {
   transfer::RecordHints hints_;
   FallbackCopies fallbacks_;
   session::Holders own_site_;
+  std::uint64_t ring_ = 0;  // as in SessionStanding
 };
 
 }  // namespace coterie

@@ -2,10 +2,14 @@
 
 #include <algorithm>
 #include <chrono>
+#include <set>
+#include <span>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/planted.h"
+#include "base/session/limits.h"
 #include "base/wire/codec.h"
 #include "base/wire/stretched.h"
 #include "node/coordinator/common/asked_quorum.h"
@@ -29,6 +33,15 @@ bool says_more(const Error& error, const Error& earlier) {
 
 /// The state of one gather(). The callbacks of its requests keep it alive.
 struct Gatherer::Gathering {
+  /// One owner of a group of partitions, in the query of a session.
+  struct Seat {
+    NodeId node;
+    std::optional<index::Source> source;  // nullopt if the node's shards are unknown
+    std::span<const PartitionId> partitions;
+    bool is_near = false;
+    bool is_awaited = false;
+  };
+
   std::shared_ptr<const Epoch> epoch;
   std::shared_ptr<const index::PartitionGroups> groups;
   index::Coverage coverage{*epoch};
@@ -37,7 +50,9 @@ struct Gatherer::Gathering {
   Duration timeout;
   Bytes frame = {};
   TimerId hedge = {};
-  std::uint64_t horizon_ms = UINT64_MAX;
+  TimerId seat_timer = {};  // ends the wait for the owners beyond the quorum
+  std::vector<Seat> seats = {};
+  Answered answered = {};
   Error why = {.code = ErrorCode::unavailable,
                .message = "their copies cannot be read at the moment"};
 
@@ -53,8 +68,31 @@ struct Gatherer::Gathering {
     auto page = body ? wire::decode<wire::IndexScanReply>(*body) : std::unexpected(body.error());
     if (!page) return on_failure(source, page.error());
     candidates.add(*page);
-    horizon_ms = std::min(horizon_ms, page->horizon_ms);
+    answered.horizon_ms = std::min(answered.horizon_ms, page->horizon_ms);
     coverage.on_answer(source, std::move(page->configurations));
+  }
+  [[nodiscard]] bool awaits_seat() const {
+    return std::ranges::any_of(seats, [this](const Seat& seat) {
+      return seat.is_awaited && seat.source && coverage.waits_for(*seat.source);
+    });
+  }
+  /// Returns nullopt if all owners in this node's site have answered. Otherwise returns the nodes
+  /// that have had no part in the result, with those of this site first.
+  [[nodiscard]] std::optional<session::NodeTags> unheard() const {
+    std::set<std::pair<bool, NodeId>> missed;
+    std::set<NodeId> heard;
+    for (const Seat& seat : seats) {
+      if (seat.source && coverage.has_heard(*seat.source, {})) heard.insert(seat.node);
+      if (seat.source && coverage.has_heard(*seat.source, seat.partitions)) continue;
+      missed.emplace(!seat.is_near, seat.node);
+    }
+    if (missed.empty() || missed.begin()->first) return std::nullopt;
+    session::NodeTags tags;
+    const std::uint64_t ring = epoch->sum_of_configurations();
+    for (const auto& [is_far, node] : missed) {
+      if (heard.insert(node).second) tags.push_back(session::tag_of(node, ring));
+    }
+    return tags;
   }
 };
 
@@ -88,6 +126,7 @@ Result<void> Gatherer::plan(Gathering& gathering, const Request& request) {
     coordinator::AskedRead asked;
     asked.set_r(is_planted("index one owner") ? wire::Quorum{1} : request.r, request.bucket,
                 owners);
+    gathering.answered.is_weak = gathering.answered.is_weak || asked.is_weak;
     asked.widen(coordinator::needed_for(request.breadth, owners.groups), owners);
     coordinator::ReadPlan read;
     read.plan(placement, owners, asked, no_load);
@@ -95,11 +134,23 @@ Result<void> Gatherer::plan(Gathering& gathering, const Request& request) {
     for (const std::uint8_t place : std::span(read.order).first(owners.readable)) {
       const NodeId node = owners.nodes.at(place);
       const std::uint16_t shards = shards_of(node);
-      if (shards == 0) continue;
-      const ShardIndex shard{static_cast<std::uint16_t>(group.front().value % shards)};
-      readers.push_back({.source = {node, shard}, .place = place});
+      // An owner that is left out may have a value whose delete only one of the others has.
+      const bool is_wanted =
+          request.scan.for_session && (owners.groups.far() & coordinator::only(place)) == 0;
+      std::optional<index::Source> source;
+      if (shards != 0) {
+        source = {node, ShardIndex{static_cast<std::uint16_t>(group.front().value % shards)}};
+        readers.push_back({.source = *source, .place = place, .is_wanted = is_wanted});
+      }
+      if (!request.scan.for_session) continue;
+      const bool may_answer =
+          place == owners.self || placement.owners[place].reach < coordinator::Reach::silent;
+      gathering.seats.push_back({node, source, group, is_wanted, is_wanted && may_answer});
     }
     gathering.coverage.add(group, readers, read.quorum);
+    const auto named =
+        request.floors != nullptr ? request.floors->unexcused({}, owners) : std::nullopt;
+    if (named) gathering.coverage.add(group, readers, *named);
   }
   return {};
 }
@@ -124,7 +175,7 @@ void Gatherer::gather(Request request, Done done) {
                                             .done = std::move(done),
                                             .timeout = request.timeout});
   if (auto planned = plan(*gathering, request); !planned) {
-    return gathering->done(std::unexpected(std::move(planned).error()), 0);
+    return gathering->done(std::unexpected(std::move(planned).error()), {});
   }
   // If a shard has more than this, its page ends early, and the query takes another round.
   const std::size_t part = std::size_t{scan.limit_records} * epoch.replicas() /
@@ -141,13 +192,22 @@ void Gatherer::gather(Request request, Done done) {
         go_on(gathering);
         parts_.settle();
       }));
+  if (scan.for_session) {
+    const Duration wait = std::min<Duration>(limits::session_spread_timeout, request.timeout / 4);
+    gathering->seat_timer = parts_.timers.start(wait, lifeline_.guard([this, gathering] {
+      for (Gathering::Seat& seat : gathering->seats) seat.is_awaited = false;
+      go_on(gathering);
+      parts_.settle();
+    }));
+  }
   go_on(gathering);
 }
 
 void Gatherer::go_on(const std::shared_ptr<Gathering>& gathering) {
   index::Coverage& coverage = gathering->coverage;
   if (!gathering->done) return;
-  while (const auto source = coverage.is_complete() ? std::nullopt : coverage.next()) {
+  const auto has_enough = [&] { return gathering->seats.empty() && coverage.is_complete(); };
+  while (const auto source = has_enough() ? std::nullopt : coverage.next()) {
     auto then = lifeline_.guard([this, gathering, source](const Result<BytesView>& body) {
       if (!gathering->done) return;
       gathering->on_reply(*source, body);
@@ -161,16 +221,18 @@ void Gatherer::go_on(const std::shared_ptr<Gathering>& gathering) {
     }
   }
   const auto uncovered = coverage.first_uncovered();
-  if (uncovered && coverage.is_waiting()) return;
+  if (uncovered ? coverage.is_waiting() : gathering->awaits_seat()) return;
   parts_.timers.cancel(gathering->hedge);
+  if (gathering->seat_timer.value != 0) parts_.timers.cancel(gathering->seat_timer);
+  gathering->answered.unheard = gathering->unheard();
   Done done = std::exchange(gathering->done, nullptr);
-  if (!uncovered) return done(std::move(gathering->candidates), gathering->horizon_ms);
+  if (!uncovered) return done(std::move(gathering->candidates), gathering->answered);
   Error why = std::move(gathering->why);
   if (retryable(why.code) && why.retry_after_ms == 0) {
     why.message = "too few owners of partition " + std::to_string(uncovered->value) +
                   " have answered the query: " + why.message;
   }
-  done(std::unexpected(std::move(why)), 0);
+  done(std::unexpected(std::move(why)), {});
 }
 
 }  // namespace coterie::queries

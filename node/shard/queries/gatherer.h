@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -18,7 +19,7 @@ class Candidates;
 namespace coterie::queries {
 
 /// Asks a read quorum of the owners of every partition for their entries, with one message for each
-/// shard. Used by one thread.
+/// shard. For a session, it also asks all other owners in this node's site. Used by one thread.
 class Gatherer {
  public:
   struct Parts {
@@ -37,9 +38,16 @@ class Gatherer {
     BytesView partition_key;  ///< if not empty, only the owners of this key are asked
     Duration timeout;
     coordinator::Breadth breadth = coordinator::Breadth::none;  ///< for a session, beside `r`
+    const coordinator::Floors* floors = nullptr;  ///< if set, their unexcused() owners must answer
   };
-  /// `horizon_ms` is the lowest horizon of the shards that have answered a session's query.
-  using Done = std::move_only_function<void(Result<index::Candidates>, std::uint64_t horizon_ms)>;
+  /// Says which owners have answered.
+  struct Answered {
+    bool is_weak = false;
+    /// The lowest horizon of the shards that have answered a session's query.
+    std::uint64_t horizon_ms = UINT64_MAX;
+    std::optional<session::NodeTags> unheard = {};  ///< as in session::Receipt
+  };
+  using Done = std::move_only_function<void(Result<index::Candidates>, const Answered&)>;
 
   explicit Gatherer(Parts parts) : parts_(std::move(parts)) {}
   [[nodiscard]] NodeId self() const { return parts_.self; }

@@ -55,10 +55,12 @@ struct Queries::Running {
   std::size_t next_key = 0;
   std::size_t gets = 0;  // in flight
   std::optional<Error> error = {};
+  bool is_weak = false;
   // The rest is for a session.
   Bytes demand = {};
   std::optional<coordinator::Floors> floors = {};
   coordinator::Breadth breadth = coordinator::Breadth::none;
+  bool needs_unexcused = false;
   session::Receipt receipt = {.horizon_ms = UINT64_MAX, .is_everywhere = true};
 };
 
@@ -148,7 +150,8 @@ void Queries::find(const wire::Find& find, Duration timeout, Then then) {
 }
 
 /// Takes the entries of a round for a session. Returns false if more owners must be asked.
-bool Queries::meets_floors(Running& running, std::uint64_t horizon_ms) {
+bool Queries::meets_floors(Running& running, const Gatherer::Answered& answered) {
+  const std::uint64_t horizon_ms = answered.horizon_ms;
   const coordinator::SessionStanding standing{
       .cluster = session::tag_of(epoch_->cluster()),
       .epoch = epoch_->number().number,
@@ -156,12 +159,16 @@ bool Queries::meets_floors(Running& running, std::uint64_t horizon_ms) {
       .horizon_ms = horizon_ms,
       .lowest_horizon_ms = horizon_ms == UINT64_MAX ? 0 : horizon_ms};
   running.floors->set_standing(standing);
-  const coordinator::Breadth needed = running.floors->breadth({.has_own_copy = true});
-  if (needed > running.breadth && !is_planted("query ignores floors")) {
-    running.breadth = needed;
-    return false;
+  const coordinator::Floors::Found found{.has_own_copy = true};
+  const auto before = std::pair(running.breadth, running.needs_unexcused);
+  if (!is_planted("query ignores floors")) {
+    running.breadth = std::max(running.breadth, running.floors->breadth(found));
+    running.needs_unexcused = running.needs_unexcused || running.floors->needs_unexcused(found);
   }
-  running.receipt.add(receipt_of(standing, service_.now(), true));
+  if (before != std::pair(running.breadth, running.needs_unexcused)) return false;
+  session::Receipt receipt = receipt_of(standing, service_.now(), true);
+  receipt.unheard = answered.unheard;
+  running.receipt.add(receipt);
   return true;
 }
 
@@ -197,20 +204,23 @@ void Queries::gather(std::uint64_t id) {
   service_.admission().shares().work_for(running.bucket);
   wire::IndexScan scan = running.query.scan();
   scan.for_session = running.floors.has_value();
+  if (running.needs_unexcused)
+    running.floors->set_standing({.ring = epoch_->sum_of_configurations()});
   gatherer_.gather(
       {.bucket = *bucket,
        .scan = std::move(scan),
        .r = running.r,
        .partition_key = running.partition_key,
        .timeout = std::min<Duration>(stretched(limits::query_try_time), running.deadline - now),
-       .breadth = running.breadth},
-      [this, id](Result<index::Candidates> found, std::uint64_t horizon_ms) {
-        on_gathered(id, std::move(found), horizon_ms);
+       .breadth = running.breadth,
+       .floors = running.needs_unexcused ? &*running.floors : nullptr},
+      [this, id](Result<index::Candidates> found, const Gatherer::Answered& answered) {
+        on_gathered(id, std::move(found), answered);
       });
 }
 
 void Queries::on_gathered(std::uint64_t id, Result<index::Candidates> candidates,
-                          std::uint64_t horizon_ms) {
+                          const Gatherer::Answered& answered) {
   if (!running_.contains(id)) return;
   Running& running = *running_.at(id);
   if (!candidates) {
@@ -221,14 +231,16 @@ void Queries::on_gathered(std::uint64_t id, Result<index::Candidates> candidates
     const Duration pause = std::max<Duration>(limits::query_retry_pause, now - running.began);
     if (!retryable(candidates.error().code) || now + pause >= until) {
       Error& error = candidates.error();
+      const auto breadth = running.needs_unexcused ? coordinator::Breadth::all : running.breadth;
       if (running.floors && error.code == ErrorCode::unavailable && error.retry_after_ms == 0)
-        error.message = coordinator::Floors::why(running.breadth) + "; " + error.message;
+        error.message = coordinator::Floors::why(breadth) + "; " + error.message;
       return finish(id, std::move(error));
     }
     after(pause, id, &Queries::gather);
     return;
   }
-  if (running.floors && !meets_floors(running, horizon_ms)) {
+  running.is_weak = running.is_weak || answered.is_weak;
+  if (running.floors && !meets_floors(running, answered)) {
     after({}, id, &Queries::gather);
     return;
   }
@@ -290,6 +302,7 @@ void Queries::finish(std::uint64_t id, std::optional<Error> error) {
     running.receipt = {.is_everywhere = true, .floor = {.time_ms = session::unknown_time}};
   const Bytes receipt = running.floors ? encode(running.receipt) : Bytes();
   page.receipt = receipt;
+  page.weak = running.is_weak;
   running.then(page);
 }
 

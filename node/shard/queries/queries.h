@@ -46,8 +46,8 @@ class Queries final : public index::Finder {
   [[nodiscard]] Result<index::Query> admit(const wire::Find& find);
   void gather(std::uint64_t id);
   void on_gathered(std::uint64_t id, Result<index::Candidates> candidates,
-                   std::uint64_t horizon_ms);
-  [[nodiscard]] bool meets_floors(Running& running, std::uint64_t horizon_ms);
+                   const Gatherer::Answered& answered);
+  [[nodiscard]] bool meets_floors(Running& running, const Gatherer::Answered& answered);
   void get_records(std::uint64_t id);
   void on_record(std::uint64_t id, std::size_t place, const Result<wire::GetReply>& reply);
   void time_out(std::uint64_t id);

@@ -40,10 +40,11 @@ session::Scope scope_of(std::uint8_t key) {
 }  // namespace
 
 std::string describe(const Action& action) {
-  constexpr std::array names = {
-      "the session writes", "another client writes",      "the session gets",
-      "the session scans",  "a late answer arrives",      "owner 0 begins a round",
-      "the round ends",     "a purge erases the context", "a restart"};
+  constexpr std::array names = {"the session writes",         "another client writes",
+                                "the session gets",           "the session scans",
+                                "the session queries",        "a late answer arrives",
+                                "owner 0 begins a round",     "the round ends",
+                                "a purge erases the context", "a restart"};
   std::string out = std::string(names.at(std::to_underlying(action.kind))) + ": key " +
                     std::to_string(action.key) + ", owner " + std::to_string(action.owner) +
                     ", reaching";
@@ -52,7 +53,8 @@ std::string describe(const Action& action) {
 }
 
 World::World(const Bounds& bounds)
-    : left_(bounds), memory_(bounds.forgets ? 40 : limits::session_memory_bytes) {
+    : left_(bounds),
+      memory_(bounds.forgets && !bounds.checks_progress ? 40 : limits::session_memory_bytes) {
   for (Owner& owner : owners_) owner.horizons.want(Instant());
 }
 
@@ -63,6 +65,8 @@ std::vector<Action> World::actions() const {
     for (Places reached = 1; reached <= all; ++reached) {
       if ((reached & only(owner)) == 0) continue;
       if (left_.ranges > 0) out.push_back({Kind::range, owner, 0, reached});
+      if (left_.queries > 0 && lacks_entries(reached))
+        out.push_back({Kind::query, owner, 0, reached});
       for (std::uint8_t key = 0; key < left_.keys; ++key) {
         if (left_.gets > 0) out.push_back({Kind::get, owner, key, reached});
         if (left_.own_writes > 0) out.push_back({Kind::own_write, owner, key, reached});
@@ -90,6 +94,8 @@ void World::perform(const Action& action) {
     case Kind::get:
     case Kind::range:
       return read(action);
+    case Kind::query:
+      return query(action);
     case Kind::take_receipt:
       return take(*std::exchange(late_, std::nullopt));
     case Kind::begin_round:
@@ -108,10 +114,39 @@ void World::perform(const Action& action) {
 }
 
 transition::Groups World::groups_at(std::uint8_t owner) const {
-  if (!left_.has_sites) return {.old_owners = 0b111};
+  if (!left_.has_sites) return {.old_owners = only(owner_count()) - 1};
   return {.old_owners = 0b1111,
           .old_sites = {
               .owners = {0b0111, 0b1000}, .count = 2, .own = static_cast<std::uint8_t>(owner / 3)}};
+}
+
+coordinator::Owners World::owners_at(std::uint8_t owner) const {
+  coordinator::Owners owners{
+      .count = owner_count(), .total = owner_count(), .self = owner, .groups = groups_at(owner)};
+  for (std::uint8_t place = 0; place < owner_count(); ++place)
+    owners.nodes.at(place) = id_of(place);
+  return owners;
+}
+
+/// Returns true if the asked owners meet the floors. A read of several records needs a majority,
+/// unless they are everywhere.
+bool World::has_owners(const coordinator::Floors& floors, const coordinator::Floors::Found& found,
+                       std::uint8_t owner, Places asked) const {
+  const transition::Groups groups = groups_at(owner);
+  Breadth breadth = floors.breadth(found);
+  if (found.record == nullptr && !floors.standing().is_everywhere)
+    breadth = std::max(breadth, Breadth::own_site);
+  const transition::Needed needed = needed_for(breadth, groups);
+  const auto named = floors.unexcused(found, owners_at(owner));
+  return PlaceQuorum::of_read(groups, needed.of_old, needed.sites).is_reached(asked) &&
+         (!named || named->is_reached(asked));
+}
+
+bool World::lacks_entries(Places reached) const {
+  for (const std::uint8_t owner : EachPlace(reached)) {
+    if (owners_.at(owner).versions[0] % 2 == 1) return false;
+  }
+  return true;
 }
 
 coordinator::SessionStanding World::standing_at(std::uint8_t owner) const {
@@ -156,9 +191,17 @@ void World::write(const Action& action) {
   const bool is_spread =
       coordinator::site_majority(groups_at(action.owner)).is_reached(action.reached);
   has_seen_minority_ = has_seen_minority_ || !is_spread;
-  Answer done{.asked = memory_.ask(scope_of(action.key)),
-              .receipt = receipt_of(standing_at(action.owner), now_at(action.owner), is_spread)};
+  // A small memory has no room for excused nodes, so widen the floor at once instead.
+  const bool is_wide = left_.forgets && left_.checks_progress;
+  Answer done{
+      .asked = memory_.ask(is_wide ? session::Scope::of_range(bucket, "") : scope_of(action.key)),
+      .receipt = receipt_of(standing_at(action.owner), now_at(action.owner), is_spread)};
   done.receipt.floor.dots = {{writer.value, version}};
+  if (!is_spread) {
+    done.receipt.floor.excused =
+        tags_without(only(action.owner), owners_at(action.owner), standing_at(action.owner));
+  }
+  if (left_.checks_progress) reached_ |= action.reached;
   done.shown.at(action.key) = version;
   answer(std::move(done), false);
 }
@@ -183,16 +226,15 @@ void World::read(const Action& action) {
       if (is_get && key != action.key) continue;
       done.shown.at(key) = std::max(done.shown.at(key), owners_.at(next).versions.at(key));
     }
-    Breadth breadth = floors.breadth({.record = is_get ? &record : nullptr, .has_own_copy = true});
-    if (!is_get && !floors.standing().is_everywhere) breadth = std::max(breadth, Breadth::own_site);
-    const transition::Needed needed = needed_for(breadth, groups);
-    if (PlaceQuorum::of_read(groups, needed.of_old, needed.sites).is_reached(asked)) break;
-    if (asked != action.reached) continue;
-    const bool has_majorities = PlaceQuorum::of_read(groups, 1, SiteQuorum::each).is_reached(asked);
-    if (has_majorities && std::popcount(asked) >= 2 && !has_seen_minority_)
-      violation_ = "a read fails, although it reaches a majority in each site";
-    return;
+    const coordinator::Floors::Found found{
+        .record = is_get ? &record : nullptr,
+        .has_own_copy = true,
+        .meets_each_majority = is_get && coordinator::meets_each_majority(groups, asked)};
+    if (has_owners(floors, found, action.owner, asked)) break;
+    if (asked == action.reached) return note_failure(action);
   }
+  if (left_.checks_progress) reached_ |= action.reached;
+  if (done.shown[0] % 2 == 1 && done.shown[0] < gone_) violation_ = "a record returns";
   bool is_everywhere = floors.standing().is_everywhere;
   for (std::uint8_t key = 0; key < left_.keys; ++key) {
     if (is_get && key != action.key) continue;
@@ -211,7 +253,43 @@ void World::read(const Action& action) {
   done.receipt.is_everywhere = is_everywhere;
   done.receipt.supersedes = is_get;
   if (is_get) done.receipt.floor.dots = coordinator::floor_dots(record, Resolver::siblings);
+  if (is_get && !is_spread) {
+    done.receipt.floor.excused = tags_without(holders, owners_at(action.owner), floors.standing());
+  }
   answer(std::move(done), true);
+}
+
+void World::note_failure(const Action& action) {
+  const bool has_majorities =
+      PlaceQuorum::of_read(groups_at(action.owner), 1, SiteQuorum::each).is_reached(action.reached);
+  if (has_majorities && std::popcount(action.reached) >= 2 && !has_seen_minority_)
+    violation_ = "a read fails, although it reaches a majority in each site";
+  if (!left_.checks_progress || action.kind != Kind::get) return;
+  if ((reached_ & ~action.reached) == 0)
+    violation_ = "a get fails, although it reaches all owners that the session has met";
+  if (left_.has_two_owners && !has_seen_minority_)
+    violation_ = "a get fails, although both owners have what the session has seen";
+}
+
+/// Asks all reached owners. None of them has an entry, so the query repairs nothing.
+void World::query(const Action& action) {
+  --left_.queries;
+  Answer done{.asked = memory_.ask(session::Scope::of_range(bucket, ""))};
+  auto floors = coordinator::Floors::decode(done.asked.demand, {}, {}).value();
+  floors.set_standing(standing_at(action.owner));
+  if (!has_owners(floors, {.has_own_copy = true}, action.owner, action.reached)) return;
+  std::uint8_t newest = 0;
+  for (const std::uint8_t owner : EachPlace(action.reached))
+    newest = std::max(newest, owners_.at(owner).versions[0]);
+  if (newest < seen_[0]) violation_ = "the session reads backwards";
+  gone_ = std::max(gone_, newest);
+  if (left_.checks_progress) reached_ |= action.reached;
+  done.receipt = receipt_of(floors.standing(), now_at(action.owner), true);
+  if (std::popcount(action.reached) < owner_count()) {
+    has_seen_minority_ = true;
+    done.receipt.unheard = tags_without(action.reached, owners_at(action.owner), floors.standing());
+  }
+  answer(std::move(done), false);
 }
 
 void World::answer(Answer answer, bool may_be_late) {
@@ -255,7 +333,7 @@ Bytes World::fingerprint() const {
   Bytes out = memory_.token() + ' ' + horizon_calls_ + ' ' + violation_;
   const auto add = [&out](const auto& numbers) { out.append(numbers.begin(), numbers.end()); };
   add(std::array{left_.own_writes, left_.other_writes, left_.gets, left_.ranges, left_.purges,
-                 left_.restarts});
+                 left_.restarts, left_.queries, gone_, static_cast<std::uint8_t>(reached_)});
   add(std::array{left_.has_late_receipts, has_seen_minority_, round_.has_value()});
   add(newest_);
   add(seen_);

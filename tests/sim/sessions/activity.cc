@@ -89,6 +89,7 @@ class SessionActivity final : public Activity {
   }
 
  private:
+  enum class Read : std::uint8_t { get, range, query };
   struct User {
     client::Session session = client::Session::begin();
     std::size_t host = 0;
@@ -167,7 +168,7 @@ class SessionActivity final : public Activity {
            const std::function<void(const client::Context*)>& then) {
     const auto take = [=, this, &ladder,
                        floor = ladder.floors[user]](const Result<client::GetResult>& read) {
-      if (read) observe(user, ladder, floor, read->siblings, true);
+      if (read) observe(user, ladder, floor, read->siblings, Read::get);
       if (then) then(read ? &read->context : nullptr);
     };
     core_of(user).get(
@@ -236,12 +237,13 @@ class SessionActivity final : public Activity {
     }
     const auto take = [=, this](const Result<client::ScanPage>& page) {
       if (!page) return;
+      const Read read = is_query ? Read::query : Read::range;
       ++scene_.tally[is_query ? "queries of sessions" : "ranges of sessions"];
       for (const auto& [ladder, floor] : floors) {
         const auto found =
             std::ranges::find(page->records, ladder->key.sort_key, &client::ScanRecord::sort_key);
-        if (found != page->records.end()) observe(user, *ladder, floor, found->siblings, false);
-        if (found == page->records.end() && page->is_last) observe(user, *ladder, floor, {}, false);
+        if (found != page->records.end()) observe(user, *ladder, floor, found->siblings, read);
+        if (found == page->records.end() && page->is_last) observe(user, *ladder, floor, {}, read);
       }
     };
     const client::Session& session = users_.at(user).session;
@@ -258,14 +260,15 @@ class SessionActivity final : public Activity {
                        counted<client::ScanPage>(user, take));
   }
 
-  /// Judges what a read has shown. `floor` is that of the session when the read began. A page that
-  /// leaves a record out sets no floor, because its delete may have failed.
+  /// Judges what a read has shown. `floor` is that of the session when the read began. A query that
+  /// leaves a record out sets no floor, because an older value may still be on its way to an owner.
   void observe(std::size_t user, Ladder& ladder, std::size_t floor,
-               const std::vector<client::Sibling>& siblings, bool is_get) {
+               const std::vector<client::Sibling>& siblings, Read read) {
     ++reads_;
     const std::vector<std::size_t> versions = versions_in(siblings);
     const auto version = versions.empty() ? ladder.absent_from(floor) : versions.front();
-    const std::string what = std::string(is_get ? "gets " : "lists ") + name_of(ladder) + " as " +
+    const std::string what = std::string(read == Read::get ? "gets " : "lists ") + name_of(ladder) +
+                             " as " +
                              (versions.empty() ? "absent" : std::to_string(versions.front()));
     tell(user, what);
     const std::string story = "session " + std::to_string(user) + " " + what + " at " +
@@ -273,7 +276,8 @@ class SessionActivity final : public Activity {
                               std::to_string(floor);
     if (versions.size() > 1) return violate("session order", story + ", and has further values");
     if (!version || *version < floor) return violate("session floor", story);
-    if (is_get || !versions.empty()) ladder.floors[user] = std::max(ladder.floors[user], *version);
+    if (read != Read::query || !versions.empty())
+      ladder.floors[user] = std::max(ladder.floors[user], *version);
   }
 
   [[nodiscard]] std::uint64_t reads_beyond_one_owner() {

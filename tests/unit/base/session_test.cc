@@ -1,11 +1,16 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <ranges>
+#include <set>
 #include <string>
+#include <vector>
 
+#include "base/hash.h"
 #include "base/random.h"
 #include "base/session/limits.h"
 #include "base/session/memory.h"
+#include "base/text/base64.h"
 
 namespace coterie::session {
 namespace {
@@ -87,7 +92,7 @@ TEST_CASE("a token gets short again when the horizons have passed its floors") {
   for (std::uint64_t i = 0; i < 30; ++i) memory.note(memory.ask(cart(i)), receipt_at(10'000 + i));
   CHECK(memory.token().size() > 1000);
   memory.note(memory.ask(cart(99)), {.horizon_ms = 20'000, .is_everywhere = true});
-  CHECK(memory.token().size() < 40);
+  CHECK(memory.token().size() < 60);
   CHECK(floors_for(memory, cart(5)) == std::vector<Floor>{{10'029, east}});
 }
 
@@ -150,6 +155,106 @@ TEST_CASE("a damaged token is refused") {
   }
   CHECK(Memory(1000).add_token(std::string(limits::session_joined_bytes + 1, 'A')).error().code ==
         ErrorCode::too_large);
+}
+
+/// Returns the token of a session that has written three keys.
+std::string token_of_three_keys(std::uint64_t first) {
+  Memory memory = resumed("none");
+  for (std::uint64_t i = first; i < first + 3; ++i)
+    memory.note(memory.ask(cart(i)), receipt_at(5000 + i));
+  return memory.token();
+}
+
+bool is_refused(const std::string& token) {
+  const auto added = Memory(limits::session_memory_bytes).add_token(token);
+  return !added && added.error().reason == ErrorReason::bad_session;
+}
+
+TEST_CASE("a token that has lost its end or its start is refused, wherever the cut is") {
+  const std::string token = token_of_three_keys(1);
+  const std::string other = token_of_three_keys(7);
+  for (std::size_t size = 1; size < token.size(); ++size) {
+    CAPTURE(size);
+    const std::string start = token.substr(0, size);
+    CHECK(is_refused(start));
+    CHECK(is_refused(token.substr(size)));
+    CHECK(is_refused(other + "." + start));
+    CHECK(is_refused(start + "." + other));
+  }
+}
+
+TEST_CASE("release 0.4 can read the marks of a token, and its own tokens need none") {
+  const std::string token = token_of_three_keys(1);
+  const std::size_t first = token.find('.');
+  const std::size_t last = token.rfind('.');
+  for (const auto& [mark, epoch] :
+       {std::pair(token.substr(0, first), '\1'), std::pair(token.substr(last + 1), '\0')}) {
+    Bytes part = Bytes("\1\0\0\0\0", 5) + epoch;
+    ByteWriter(part).u16(static_cast<std::uint16_t>(hash64(part)));
+    CHECK(mark == to_url_base64(part));
+  }
+  CHECK(resumed(token.substr(first + 1, last - first - 1)).token() == token);
+}
+
+TEST_CASE("the Python package of release 0.4 may sort the parts of tokens, and send the first") {
+  const std::string joined = token_of_three_keys(1) + "." + token_of_three_keys(7);
+  std::set<std::string> parts;
+  for (const auto part : std::views::split(joined, '.')) parts.emplace(part.begin(), part.end());
+  std::string sorted;
+  for (const std::string& part : parts) {
+    const bool is_first = sorted.empty();
+    sorted += (is_first ? "" : ".") + part;
+    if (!is_first) CHECK_FALSE(is_refused(sorted));
+  }
+  CHECK(resumed(sorted).size() == 6);
+}
+
+TEST_CASE("a token fits into the room that other headers leave") {
+  Memory memory = resumed("none");
+  for (std::uint64_t i = 0; i < 100; ++i) memory.note(memory.ask(cart(i)), receipt_at(1000 + i));
+  CHECK(memory.token(1000).size() <= 1000);
+  CHECK(memory.token(0).size() <= limits::session_token_bytes_least);
+  CHECK(floors_for(resumed(memory.token(0)), cart(0)).at(0).holders == east);
+}
+
+Receipt receipt_without(std::uint64_t time_ms, const NodeTags& excused) {
+  Receipt receipt = receipt_at(time_ms, Holders::some_owner());
+  receipt.floor.excused = excused;
+  return decode_receipt(encode(receipt)).value();
+}
+
+TEST_CASE("a forgotten floor excuses the same nodes, until the horizons have passed it") {
+  Memory memory = resumed("none");
+  for (std::uint64_t i = 0; i < 200; ++i)
+    memory.note(memory.ask(cart(i)), receipt_without(1000 + i, {8, 9}));
+  memory = resumed(memory.token());
+  const std::vector<Floor> floors = floors_for(memory, cart(999));
+  REQUIRE(floors.size() == 1);
+  CHECK(floors[0].dots.empty());
+  CHECK(floors[0].excused == NodeTags{8, 9});
+  memory.note(memory.ask(cart(999)), {.horizon_ms = 20'000, .is_everywhere = true});
+  CHECK(floors_for(memory, cart(999)) == std::vector<Floor>{{1199}});
+}
+
+TEST_CASE("two floors that release 0.4 has joined excuse only the nodes that both do") {
+  const Floor one{.time_ms = 1, .dots = {{7, 1}}, .excused = {8}};
+  const Floor other{.time_ms = 2, .dots = {{6, 1}}, .excused = {9}};
+  Floor joined{.time_ms = one.time_ms, .dots = one.written_dots()};
+  joined.join({.time_ms = other.time_ms, .dots = other.written_dots()});
+  const Floor read = decode_receipt(encode(Receipt{.floor = joined})).value().floor;
+  CHECK(read.dots.size() == 2);
+  CHECK(std::ranges::none_of(read.excused, [](auto tag) { return tag == 8 || tag == 9; }));
+}
+
+TEST_CASE("a query that has missed an owner leaves a second floor") {
+  const Scope all = Scope::of_range(carts, "");
+  for (const NodeTags& unheard : {NodeTags{}, NodeTags{8}}) {
+    Memory memory = resumed("none");
+    const Receipt receipt{.floor = {5000, east}, .unheard = unheard};
+    memory.note(memory.ask(all), decode_receipt(encode(receipt)).value());
+    CHECK(floors_for(resumed(memory.token()), cart(1)) ==
+          std::vector<Floor>{{.time_ms = 5000, .excused = unheard}, {5000, east}});
+  }
 }
 
 }  // namespace

@@ -53,11 +53,14 @@ TEST_CASE("a get that lacks its context asks one owner after the other, and then
   CHECK((!waits.is_new_enough && !waits.ask && waits.failure.empty()));
 
   get.take_digest(1, 0);
-  SUBCASE("the answers of all owners are final") {
+  SUBCASE("the answers of all owners are final if a purge can explain them") {
     get.take_digest(2, 0);
+    CHECK_FALSE(session.next_step(get).is_new_enough);
+    get.purged = Generation{1};
     CHECK(session.next_step(get).is_new_enough);
   }
   SUBCASE("in a sloppy bucket they are not, because a fallback may have the write") {
+    get.purged = Generation{1};
     get.take_digest(2, 0);
     CHECK(wanting_a_write(true).next_step(get).failure.ends_with("; 3 of 3 owners answered"));
   }

@@ -20,7 +20,8 @@ const Bytes key = Cluster::key("k");
 
 /// Three owners, of which the test can cut some off, and one session.
 struct Owners : Cluster {
-  explicit Owners(Resolver resolver = Resolver::siblings) : Cluster(3, 2, 2, resolver) {}
+  explicit Owners(Resolver resolver = Resolver::siblings, std::size_t count = 3)
+      : Cluster(count, 2, 2, resolver) {}
 
   void cut_off(const std::set<std::size_t>& away) {
     for (std::size_t node = 0; node < nodes.size(); ++node) {
@@ -53,6 +54,19 @@ struct Owners : Cluster {
     note(asked, got);
     return got;
   }
+  /// Writes more keys with W = 1 than a token remembers, and passes the token on after each.
+  void put_many_weakly(std::size_t at) {
+    for (int i = 0; i < 100; ++i) {
+      const std::string name = "key" + std::to_string(i);
+      const auto asked = memory.ask(session::Scope::of_key(BucketId{1}, name, ""));
+      const ClientAnswer& got = put_now(at, key(name), "v", {.w = 1, .session = asked.demand});
+      REQUIRE(got.is_ok());
+      note(asked, got);
+      const std::string token = memory.token();
+      memory = session::Memory(limits::session_memory_bytes);
+      REQUIRE(memory.add_token(token));
+    }
+  }
   [[nodiscard]] std::uint64_t extra_requests(std::size_t at) {
     const coordinator::Counters& counters = nodes[at]->coordinator().counters();
     return counters.widened + counters.spread;
@@ -79,20 +93,77 @@ TEST_CASE("a get with a context asks further owners only if its own copy is olde
   CHECK(cluster.get_at_least(2, "no context").code() == ErrorCode::invalid_argument);
 }
 
-TEST_CASE("after a purge, the answer of a read quorum is final") {
+TEST_CASE("after a purge, only the answer of all owners is final") {
   Owners cluster;
   const Bytes of_put = cluster.put_now(0, key, "v").context;
   const Bytes of_delete =
       cluster.put_now(0, key, "", {.context = of_put, .is_delete = true}).context;
   cluster.purge();
-  cluster.cut_off({0});
   for (const Bytes& context : {of_put, of_delete}) {
     const ClientAnswer& read = cluster.get_at_least(1, context);
     CHECK(read.is_ok());
     CHECK(read.values.empty());
   }
-  cluster.cut_off({0, 2});
-  CHECK(cluster.get_at_least(1, of_put).code() == ErrorCode::unavailable);
+  cluster.cut_off({0});
+  const Bytes weak = cluster.put_now(0, key, "again", {.w = 1}).context;
+  CHECK(cluster.get_at_least(1, weak).code() == ErrorCode::unavailable);
+}
+
+TEST_CASE("a get with a context fails instead of showing a value that its version has replaced") {
+  for (const Resolver resolver : {Resolver::siblings, Resolver::lww}) {
+    Owners cluster(resolver);
+    for (const auto& node : cluster.nodes) node->copy.raise_purged(Generation{1});
+    const Bytes first = cluster.put_now(1, key, "old").context;
+    cluster.now.wall += 1ms;
+    cluster.cut_off({0});
+    const Bytes weak = cluster.put_now(0, key, "new", {.context = first, .w = 1}).context;
+    CHECK(cluster.get_at_least(1, weak).code() == ErrorCode::unavailable);
+    // The only copy of the version is lost.
+    cluster.nodes[0]->records = cluster.nodes[1]->records;
+    cluster.cut_off({});
+    CHECK(cluster.get_at_least(1, weak).code() == ErrorCode::unavailable);
+  }
+}
+
+TEST_CASE("a session goes on writing with W = 1 while owners are away") {
+  for (const Resolver resolver : {Resolver::lww, Resolver::merge}) {
+    for (const std::set<std::size_t>& away : {std::set<std::size_t>{2}, {1, 2}}) {
+      Owners cluster(resolver);
+      cluster.cut_off(away);
+      cluster.put_many_weakly(0);
+      // The session has forgotten its first key, and still reads no older data.
+      cluster.cut_off({0});
+      const Bytes demand =
+          cluster.memory.ask(session::Scope::of_key(BucketId{1}, "key0", "")).demand;
+      const ClientAnswer& got =
+          cluster.get_now(2, Cluster::key("key0"), {.r = 1, .session = demand});
+      CHECK(got.values == (away.size() == 1 ? Values{"v"} : Values{}));
+      CHECK(got.is_ok() == (away.size() == 1));
+    }
+  }
+}
+
+TEST_CASE("a session goes on writing with W = 1 after the coordinator of its writes has gone") {
+  for (const std::size_t owners : {2U, 3U}) {
+    Owners cluster(Resolver::lww, owners);
+    cluster.put_many_weakly(0);
+    cluster.cut_off({0});
+    cluster.put_many_weakly(1);
+  }
+}
+
+TEST_CASE("a session's put with W = 1 does not wait long for a majority") {
+  Owners cluster;
+  const Bytes demand = cluster.memory.ask(cluster.scope).demand;
+  const std::uint64_t client =
+      cluster.put(0, key, "v", {.w = 1, .deadline = 5s, .session = demand});
+  CHECK(cluster.answer(client).times == 0);
+  cluster.pass(limits::session_spread_timeout);
+  REQUIRE(cluster.answer(client).is_ok());
+  CHECK(session::decode_receipt(cluster.answer(client).receipt)->floor.excused.size() == 2);
+
+  cluster.owners[1].reach = cluster.owners[2].reach = coordinator::Reach::silent;
+  CHECK(cluster.answer(cluster.put(0, key, "v", {.w = 1, .session = demand})).is_ok());
 }
 
 TEST_CASE("a read quorum is not final for a context that no purge can explain") {

@@ -57,6 +57,20 @@ TEST_CASE("a shard is asked once for all its partitions, and a failed one is rep
   CHECK(round.coverage.first_uncovered() == PartitionId{2});
 }
 
+TEST_CASE("a wanted shard is asked although the quorum does not need it") {
+  Round round;
+  const std::vector<Coverage::Reader> readers = {
+      {node_at(1), 0}, {node_at(2), 1, true}, {node_at(3), 2, true}};
+  round.coverage.add(round.first, readers, PlaceQuorum({1, 1}, 0b111, 0));
+  CHECK(round.asked() == "32");
+  round.answer(2);
+  CHECK(round.coverage.is_complete());
+  CHECK(round.coverage.has_heard(node_at(2), round.first));
+  CHECK(round.coverage.waits_for(node_at(3)));
+  round.coverage.on_answer(node_at(3), {round.epoch->configuration(PartitionId{0}).value});
+  CHECK_FALSE(round.coverage.has_heard(node_at(3), round.first));
+}
+
 TEST_CASE("a copy counts only in the configuration that the coordinator knows") {
   const std::uint64_t known = rig::epoch_of()->configuration(PartitionId{1}).value;
   using List = std::vector<std::uint64_t>;

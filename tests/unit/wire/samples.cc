@@ -308,6 +308,8 @@ void add_sessions(std::vector<SampleFrame>& out) {
   add("remove_range_reply_in_session", RemoveRangeReply{.receipt = "floor"});
   add("find_in_session", Find{.bucket = bucket, .index = "by_tag", .session = "floors"});
   add("find_reply_in_session", FindReply{.receipt = "floor"});
+  add("scan_reply_weak", ScanReply{.weak = true});
+  add("find_reply_weak", FindReply{.weak = true});
   add("index_scan_in_session", IndexScan{.bucket = bucket, .for_session = true});
   add("index_scan_reply_in_session", IndexScanReply{.horizon_ms = 9});
   add("tree_roots_reply_with_clock", TreeRootsReply{.states = {TreeState::equal}, .clock_ms = 9});

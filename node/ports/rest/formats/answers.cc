@@ -53,7 +53,7 @@ void append_state_headers(Bytes& lines, const RecordState& state) {
   lines.append("Coterie-Context: ").append(context_text(state.context)).append("\r\n");
   if (state.revision)
     lines.append("ETag: \"").append(std::to_string(*state.revision)).append("\"\r\n");
-  if (state.is_weak) lines.append("Coterie-Weak: true\r\n");
+  if (state.is_weak) lines.append(weak_line);
   if (state.stand_ins != 0) {
     lines.append("Coterie-Stand-Ins: ").append(std::to_string(state.stand_ins)).append("\r\n");
   }

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <string_view>
 
 #include "base/bytes.h"
 #include "base/error.h"
@@ -13,6 +14,8 @@
 
 /// Writes the documents that docs/reference/openapi.yaml describes.
 namespace coterie::rest {
+
+inline constexpr std::string_view weak_line = "Coterie-Weak: true\r\n";
 
 /// What the cluster says about a record after a read or a write. It points into a reply.
 struct RecordState {

@@ -121,13 +121,15 @@ Bytes page_document(const wire::FindReply& page, wire::RangeShape shape) {
       if (shape == wire::RangeShape::keys) {
         write_keys(json, entry.partition_key, entry.sort_key);
       } else {
-        write_record(
-            json, entry.partition_key, entry.sort_key,
-            {.context = entry.context, .values = {entry.siblings.data(), entry.siblings.size()}});
+        write_record(json, entry.partition_key, entry.sort_key,
+                     {.context = entry.context,
+                      .values = {entry.siblings.data(), entry.siblings.size()},
+                      .is_weak = page.weak});
       }
     }
     json.close(']');
   }
+  if (page.weak) json.key("weak").truth(true);
   json.key("cursor");
   page.cursor.empty() ? json.raw("null") : json.text(to_url_base64(page.cursor));
   json.close('}');

@@ -52,7 +52,7 @@ void run_query(Exchange& exchange) {
       find, stretched(limits::request_deadline_default),
       exchange.lifeline().guard([&exchange, step](const Result<wire::FindReply>& page) {
         if (!exchange.accepts(step.take(page))) return;
-        exchange.respond(page_document(*page, exchange.parameters().shape));
+        exchange.respond(page_document(*page, exchange.parameters().shape), page->weak);
       }));
 }
 

@@ -108,10 +108,11 @@ class RangeJob final : public Job {
 
   void answer() {
     only_counts() ? json_.key("count").number(records_) : json_.close(']');
+    if (is_weak_) json_.key("weak").truth(true);
     json_.key("cursor");
     is_at_end() ? json_.raw("null") : json_.text(to_url_base64(encode_cursor(place_, exchange_)));
     json_.close('}');
-    exchange_.respond(std::move(body_));
+    exchange_.respond(std::move(body_), is_weak_);
   }
 
   /// The client gets the progress so far, and meets the error again with the next page.
@@ -174,10 +175,12 @@ class RangeJob final : public Job {
         add(entry.partition_key, entry.sort_key,
             {.context = entry.context,
              .values = {entry.siblings.data(), entry.siblings.size()},
+             .is_weak = reply.weak,
              .stand_ins = reply.stand_ins});
       }
     }
     if (only_counts()) records_ += reply.count;
+    is_weak_ = is_weak_ || reply.weak;
     place_.scan_cursor = reply.cursor;
     if (reply.cursor.empty()) {
       place_.is_scanned = !asked_.key.empty() || asked_.partition ||
@@ -235,6 +238,7 @@ class RangeJob final : public Job {
   RangePlace place_;
   Instant until_;
   std::uint64_t records_ = 0;
+  bool is_weak_ = false;
   Bytes body_;
   JsonWriter json_{body_};
 };
