@@ -216,13 +216,13 @@ class SoundNodes(Verifying):
 
 @unittest.skipUnless(has_planted_bugs(), "SKIP: this build has no planted bugs")
 class PlantedBugs(Verifying):
-    def find(self, bug, workloads, *words):
+    def find(self, bug, workloads, *words, nodes=3):
         """Each workload must find the bug. That needs some luck, so a later run takes longer."""
         missing = set(workloads)
         for seconds in (5, 10, 30, 60):
             code, out, errors = run(
-                [*VERIFY, "--json", *self.local, "--nodes=3", "--node", PLANTED_NODE, DEADLINE,
-                 f"--duration={seconds}s", "--workloads", ",".join(missing), *words],
+                [*VERIFY, "--json", *self.local, f"--nodes={nodes}", "--node", PLANTED_NODE,
+                 DEADLINE, f"--duration={seconds}s", "--workloads", ",".join(missing), *words],
                 env=os.environ | {"COTERIE_PLANT": bug})
             self.assertTrue(out, errors)
             report = json.loads(out)
@@ -246,6 +246,9 @@ class PlantedBugs(Verifying):
 
     def test_a_query_asks_one_owner(self):
         self.find("index one owner", ["indexes"], "--faults=cut")
+
+    def test_a_repeated_put_takes_effect_twice(self):
+        self.find("first attempt without trace", ["deletes"], "--faults=freeze", nodes=4)
 
     def test_a_delete_writes_nothing_after_an_empty_read(self):
         self.find("empty read ends delete", ["deletes"], "--faults=cut")
