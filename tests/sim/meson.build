@@ -89,6 +89,8 @@ endforeach
 foreach row : [
   ['files', 'swept upload', '1', '30'],
   ['ports', 'late attempt', '1', '6'],
+  ['races', 'first attempt without trace', '1', '60'],
+  ['races', 'empty read ends delete', '1', '60'],
   ['backups', 'snapshot without a pause', '1', '30'],
   ['merging', 'change reads one', '1', '30'],
   ['merging', 'change from outline', '1', '30'],
