@@ -45,6 +45,9 @@ struct Asked : AskedRead {
   bool is_for_removal = false;
   wire::Quorum removal_w;        // as in wire::Scan
   std::uint64_t removal_ms = 0;  // when the scan began; its deletes beat all earlier writes
+  /// The scan waits for these owners until `wished_until`, even if it has its quorum.
+  transition::Places wished = 0;
+  Instant wished_until;
   wire::RangeShape shape = wire::RangeShape::records;
   std::uint64_t dead_at_ms = 0;  // as in wire::ReplicaScan
   std::uint32_t limit_records = 0;
@@ -87,6 +90,7 @@ struct Operation : Asked, ReadAttempt {
   [[nodiscard]] transition::Places answered() const;
   /// Returns the nodes that have answered or may still answer.
   [[nodiscard]] transition::Places hoped_for() const;
+  [[nodiscard]] bool awaits_wished() const { return (wished & hoped_for() & ~answered()) != 0; }
   /// Returns true if the scan meets the key `one` before `other`.
   [[nodiscard]] bool is_before(BytesView one, BytesView other) const {
     return descends ? other < one : one < other;

@@ -1,12 +1,14 @@
 #include "node/coordinator/reads/scans.h"
 
 #include <algorithm>
+#include <chrono>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "base/codec.h"
 #include "base/limits.h"
+#include "base/wire/stretched.h"
 #include "node/coordinator/common/asked_quorum.h"
 #include "node/coordinator/common/move_on.h"
 #include "node/coordinator/reads/backup_page.h"
@@ -30,6 +32,8 @@ void hide_foreign_key(Bytes& key, BucketId own) {
 
 /// The minimum number of records that a scan asks for again when the owners' pages differ.
 constexpr std::uint32_t differing_page_records = 256;
+/// The scan of a delete waits at most this long for the owners that its quorum does not need.
+constexpr auto wished_owner_patience = std::chrono::milliseconds(500);
 
 BytesView reach_of(BytesView stated, const std::vector<LocalScan::Entry>& entries) {
   return stated.empty() && !entries.empty() ? BytesView(entries.back().key) : stated;
@@ -48,9 +52,20 @@ std::size_t bytes_in(const scanning::Page& page) {
   return bytes;
 }
 
-/// A removal skips the dead records on which the owners agree, so it must ask W owners.
-void widen_for_removal(scanning::Asked& scan, const Outbox& outbox, const Owners& owners) {
-  if (!scan.is_for_removal || scan.removal_w == wire::Quorum()) return;
+/// A removal skips the dead records on which the owners agree, so it must ask W owners. Under last
+/// write wins, it also asks all other healthy owners, because one of them alone may hold a put.
+void widen_for_removal(scanning::Asked& scan, const Outbox& outbox, const Placement& placement,
+                       const Owners& owners) {
+  scan.wished = 0;
+  if (!scan.is_for_removal) return;
+  if (scan.resolver == Resolver::lww) {
+    const auto is_healthy = [&](std::size_t place) {
+      return !owners.is_fallback(place) &&
+             (place == owners.self || placement.owners[place].reach == Reach::good);
+    };
+    scan.wished = owners.groups.readers() & owners.places_where(is_healthy);
+  }
+  if (scan.removal_w == wire::Quorum()) return;
   scan.widen(resolve(scan.removal_w, w_of(outbox.quorums(scan.bucket), owners), owners), owners);
 }
 
@@ -145,7 +160,7 @@ void Scans::start(const Start& start, const Now& now) {
     operation.is_weak = false;
     operation.renew_r(parts_.outbox, owners);
   }
-  widen_for_removal(operation, parts_.outbox, owners);
+  widen_for_removal(operation, parts_.outbox, start.placement, owners);
   operation.plan(start.placement, owners, operation, parts_.load);
   operation.flush = parts_.outbox.flush_state(start.bucket.id);
   if (operation.is_weak) ++parts_.counters.weak;
@@ -155,15 +170,19 @@ void Scans::start(const Start& start, const Now& now) {
   add_timers(*id, operation, now);
 }
 
-void Scans::add_timers(std::uint64_t id, const Operation& operation, const Now& now) {
+void Scans::add_timers(std::uint64_t id, Operation& operation, const Now& now) {
   parts_.timers.add(operation.deadline,
                     make_tag({.operation = id, .kind = Kind::scan, .purpose = Purpose::deadline}));
+  const Tag hedge_tag = make_tag({.operation = id, .kind = Kind::scan, .purpose = Purpose::hedge});
+  if (operation.wished != 0) {
+    operation.wished_until = now.time + std::min<Duration>(stretched(wished_owner_patience),
+                                                           (operation.deadline - now.time) / 3);
+    parts_.timers.add(operation.wished_until, hedge_tag);
+  }
   // Reading a page takes longer than reading one key, so a scan waits longer before it treats an
   // owner as stuck and asks another one.
   const Instant hedge = now.time + 4 * std::max(parts_.read_latency.p95(), LatencyTracker::unknown);
-  if (hedge >= operation.deadline) return;
-  parts_.timers.add(hedge,
-                    make_tag({.operation = id, .kind = Kind::scan, .purpose = Purpose::hedge}));
+  if (hedge < operation.deadline) parts_.timers.add(hedge, hedge_tag);
 }
 
 /// Continues the scan as a new operation under a later configuration. Returns false if this node
@@ -171,7 +190,7 @@ void Scans::add_timers(std::uint64_t id, const Operation& operation, const Now& 
 bool Scans::move_on(std::uint64_t id, Operation& operation, const Now& now) {
   const auto go_on = [&](std::uint64_t next, Operation& again, const Later& later) {
     again.renew_r(parts_.outbox, later.owners);
-    widen_for_removal(again, parts_.outbox, later.owners);
+    widen_for_removal(again, parts_.outbox, later.placement, later.owners);
     again.plan(later.placement, later.owners, again, parts_.load);
     release(id, operation);
     add_timers(next, again, now);
@@ -184,9 +203,13 @@ bool Scans::move_on(std::uint64_t id, Operation& operation, const Now& now) {
 /// Advances a scan as far as the answers received so far allow, which may finish it.
 void Scans::advance(std::uint64_t id, Operation& operation, const Now& now) {
   if (operation.repair) return advance_repair(id, operation, now);
+  for (const std::uint8_t owner : EachPlace(operation.wished)) {
+    if (operation.pages[owner].read == Read::idle) ask(id, operation, owner);
+  }
   for (;;) {
     if (operation.quorum.is_reached(operation.answered())) {
       if (ask_again(id, operation)) continue;
+      if (operation.awaits_wished()) return;
       if (operation.floors && widen_for_session(operation)) continue;
       if (!operation.backup.empty()) return answer_backup(id, operation, now);
       return answer(id, operation, now);
@@ -438,9 +461,14 @@ void Scans::on_deadline(std::uint64_t id, const Now& now) {
 void Scans::on_hedge(const TagParts& timer, const Now& now) {
   const std::uint64_t id = timer.operation;
   Operation* operation = operations_.find(id);
-  if (operation == nullptr || operation->repair || !parts_.may_hedge(timer, now.time)) return;
+  if (operation == nullptr || operation->repair) return;
+  const bool gives_up = operation->awaits_wished() && now.time >= operation->wished_until;
+  if (!parts_.may_hedge(timer, now.time) && !gives_up) return;
   operation->note_silence(now.time);
-  if (ask_next(id, *operation)) ++parts_.counters.hedges;
+  if (gives_up) operation->wished &= operation->answered();
+  if (!operation->quorum.is_reached(operation->answered()) && ask_next(id, *operation)) {
+    ++parts_.counters.hedges;
+  }
   advance(id, *operation, now);
 }
 

@@ -63,7 +63,7 @@ class Scans {
   static void set_range(Asked& asked, const Start& start, KeyRange rest, WallTime dead_at);
   void advance(std::uint64_t id, Operation& operation, const Now& now);
   [[nodiscard]] bool move_on(std::uint64_t id, Operation& operation, const Now& now);
-  void add_timers(std::uint64_t id, const Operation& operation, const Now& now);
+  void add_timers(std::uint64_t id, Operation& operation, const Now& now);
   [[nodiscard]] bool ask_next(std::uint64_t id, Operation& operation);
   void ask(std::uint64_t id, Operation& operation, std::uint8_t owner);
   [[nodiscard]] static wire::ReplicaScan message_to(const Operation& operation, std::uint8_t owner);

@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <optional>
@@ -8,6 +9,7 @@
 
 #include "base/lifeline.h"
 #include "base/wire/exact_context.h"
+#include "base/wire/stretched.h"
 #include "node/replica/purge.h"
 #include "node/service/record_writes.h"
 #include "storage/records/versions.h"
@@ -92,6 +94,18 @@ struct RangeWorld : ShardWorld {
                   [](const auto& each) { return kind(each.second) != wire::Kind::replica_scan; });
     REQUIRE(transport.sent.size() == 1);
     return transport.sent[0].first;
+  }
+
+  /// Answers the oldest open request for a page.
+  void answer_scan(const wire::ReplicaScanReply& reply) {
+    const auto found = std::ranges::find_if(transport.sent, [](const auto& each) {
+      return kind(each.second) == wire::Kind::replica_scan;
+    });
+    REQUIRE(found != transport.sent.end());
+    const ConnectionId owner = found->first;
+    const auto id = wire::decode_header(found->second)->request_id;
+    transport.sent.erase(found);
+    hear(owner, reply, id);
   }
 
   wire::FrameHeader header;
@@ -239,6 +253,8 @@ TEST_CASE("under last write wins, a range delete beats an earlier put that it ha
   scan.for_removal = true;
   scan.r = {1};
   world.hear(world.client, scan);
+  world.answer_scan({});
+  world.answer_scan({});
   const Bytes context = Bytes(wire::exact_context_mark)
                             .append(world.only<wire::ScanReply>(world.client).entries[0].context);
   world.hear(world.client, wire::Put{.id = {.high = 1, .low = 1},
@@ -253,6 +269,30 @@ TEST_CASE("under last write wins, a range delete beats an earlier put that it ha
   CHECK(world.read(scan).empty());
   world.store_record("a", value_at(7, now_ms));
   CHECK(world.read(scan) == "a=v ");
+}
+
+TEST_CASE("under last write wins, a range delete finds a key that only the last owner has") {
+  RangeWorld world(3);
+  world.use(Resolver::lww);
+  wire::Scan scan = RangeWorld::scan();
+  scan.for_removal = true;
+  scan.w = {2};
+  world.hear(world.client, scan);
+  world.answer_scan({});
+  REQUIRE(world.take(world.client).empty());
+  SUBCASE("that owner answers") {
+    const Sibling value{.dot = {.actor = ActorId{5}, .sequence = 1}, .value = "v"};
+    const Bytes key = world.key_of("a");
+    const Bytes record = encode_record(key, put({}, {}, value, Resolver::lww));
+    world.answer_scan({.entries = {{.key = key, .record = record}}});
+    CHECK(world.page() == "a=v ");
+  }
+  SUBCASE("that owner is frozen") {
+    world.timers.advance(100ms);
+    CHECK(world.take(world.client).empty());
+    world.timers.advance(stretched(500ms));
+    CHECK(world.page().empty());
+  }
 }
 
 TEST_CASE("a range delete that meets a newer value can store that value at W owners") {
