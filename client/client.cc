@@ -562,6 +562,14 @@ bool Client::is_linearizable(const std::string& bucket) const {
   });
 }
 
+bool Client::is_lww(const std::string& bucket) const {
+  return impl_->look([&bucket](const ClientCore& core) {
+    const Bucket* found = core.epoch()->bucket(bucket);
+    return found != nullptr && !found->is_linearizable() &&
+           found->resolver == coterie::Resolver::lww;
+  });
+}
+
 std::vector<Client::RedisNode> Client::redis_nodes() const {
   return impl_->look([](const ClientCore& core) {
     std::vector<RedisNode> found;

@@ -181,6 +181,8 @@ class Client final {
   [[nodiscard]] bool is_merging(const std::string& bucket) const;
   /// Returns true if the client knows the bucket, and it is linearizable.
   [[nodiscard]] bool is_linearizable(const std::string& bucket) const;
+  /// Returns true if the client knows the bucket, and it has the resolver `lww`.
+  [[nodiscard]] bool is_lww(const std::string& bucket) const;
   /// A node that serves Redis clients, with the addresses that it advertises.
   struct RedisNode {
     std::string id;  ///< in hexadecimal digits

@@ -147,6 +147,14 @@ class Analyze(FeedCase):
                      "SELECT hex(zeroblob(500)) AS x UNION SELECT 'short'")
         self.assertIn("short", self.results("default", "k"))
 
+    def test_a_row_vanishes_from_a_bucket_with_last_write_wins(self):
+        self.bucket("rows")
+        self.bucket("latest", "--resolver", "lww", feed="0")
+        words = ("analyze", "-b", "rows", "--into", "latest", "--retry-for", "5s")
+        self.coterie(*words, "SELECT 'a' AS x UNION SELECT 'b'")
+        self.coterie(*words, "SELECT 'b' AS x")
+        self.assertEqual(list(self.results("latest", "rows")), ["b"])
+
     def test_slashes_and_nulls_keep_rows_apart(self):
         self.bucket("apart")
         self.coterie("analyze", "-b", "apart", "--into", "default", r"""VALUES (1, 'a/b', 'c'),

@@ -165,6 +165,8 @@ Result<void> ResultWriter::on_written(client::Write write,
                                       const Result<client::PutResult>& result) {
   const auto entry = stored_.find(write.key.sort_key);
   std::optional<client::Write>& in_doubt = entry->second.in_doubt;
+  // With last write wins, a tombstone counts as a sibling.
+  const bool leaves_none = write.is_delete && !in_doubt && !client_.is_lww(place_.bucket);
   if (!result && result.error().reason == ErrorReason::not_repeatable) {
     std::fprintf(stderr, "coterie: the row %s is not written again until it changes: %s\n",
                  excerpt(entry->first).c_str(), result.error().message.c_str());
@@ -172,7 +174,7 @@ Result<void> ResultWriter::on_written(client::Write write,
     if (client::in_doubt(result.error())) in_doubt = std::move(write);
     if (result.error().code == ErrorCode::condition_failed) in_doubt.reset();
     return std::unexpected(result.error());
-  } else if (result->siblings > (write.is_delete && !in_doubt ? 0 : 1)) {
+  } else if (result->siblings > (leaves_none ? 0 : 1)) {
     // A single value after a repetition may have come after the first attempt, and must stay.
     in_doubt.reset();
     return fail(ErrorCode::unavailable, "another write came at the same time");
