@@ -188,6 +188,22 @@ class Local(unittest.TestCase):
             self.assertEqual([name for name in os.listdir(data) if name.startswith(
                 ("local-password", "accounts", "gossip-keys", "epochs"))], ["epochs"])
 
+    def test_delete_keeps_the_files_of_another_cluster_or_program(self):
+        for is_link, more in ((False, {}), (False, {"cluster": "other"}), (True, {"cluster": "b"})):
+            other = pathlib.Path(tempfile.mkdtemp(dir=self.scratch))
+            files = {name: name for name in ("LOCK", "accounts", "gossip-keys")} | more
+            for name, text in files.items():
+                (other / name).write_text(text)
+            config = pathlib.Path(self.local("start --nodes 1 --free-ports")[0]["config"])
+            self.local("kill 1")
+            if is_link:
+                shutil.rmtree(config.parent / "data")
+                (config.parent / "data").symlink_to(other)
+            else:
+                config.write_text(config.read_text().replace("'data'", f"'{other}'"))
+            self.local("delete")
+            self.assertEqual({file.name: file.read_text() for file in other.iterdir()}, files)
+
     def test_delete_of_a_copy_keeps_the_secret_of_the_original(self):
         secret, copy = self.node_with_secrets(), self.scratch / "copy"
         shutil.copytree(self.directory, copy, symlinks=True, ignore=lambda folder, names: (

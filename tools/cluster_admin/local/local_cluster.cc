@@ -48,15 +48,24 @@ std::filesystem::path node_folder(const std::filesystem::path& cluster, std::siz
   return cluster / ("node" + std::to_string(number));
 }
 
+/// A node keeps the name of its cluster in the file `cluster` of its data directory.
+bool is_data_of(const std::filesystem::path& data, const std::string& cluster) {
+  std::string name;
+  std::getline(std::ifstream(data / "cluster"), name, '\0');
+  return !name.empty() && name == cluster;
+}
+
 /// A setting or a link may put the data directory outside of the node's folder. Its data then
-/// stays, but not its files with secrets.
-Result<void> erase_secrets_in(const std::filesystem::path& data) {
+/// stays, but not its files with secrets. Such a directory may also be that of another cluster or
+/// program, and is then left alone.
+Result<void> erase_secrets_in(const std::filesystem::path& data, bool is_own) {
   std::error_code error;
   if (data.empty()) return {};
   if (!std::filesystem::exists(data / "LOCK", error)) {  // it is gone, or no node has used it
     remove_memory_secrets_of(data);
     return {};
   }
+  if (!is_own) return {};
   // The copy of a cluster may name the data directory of a node that still runs.
   const auto lock = DirectoryLock::take(data);
   if (!lock && lock.error().code == ErrorCode::refused) return {};
@@ -233,8 +242,13 @@ Result<void> erase_local_remains(const std::filesystem::path& cluster) {
   if (auto killed = kill_all_local_nodes(cluster); !killed) return killed;
   for (std::size_t number = 1; number <= local_nodes_most; ++number) {
     const auto folder = node_folder(cluster, number);
-    for (const auto& data : {folder / local_data_folder, local_data_directory(folder)}) {
-      if (auto erased = erase_secrets_in(data); !erased) return erased;
+    const auto usual = folder / local_data_folder;
+    const LocalData stated = read_local_data(folder);
+    for (const auto& data : {usual, stated.directory}) {
+      std::error_code ignored;
+      const bool is_own = (data == usual && !std::filesystem::is_symlink(data, ignored)) ||
+                          is_data_of(data, stated.cluster);
+      if (auto erased = erase_secrets_in(data, is_own); !erased) return erased;
     }
   }
   return {};

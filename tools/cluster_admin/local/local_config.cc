@@ -276,11 +276,12 @@ Result<LocalConfig> read_local_config(const std::filesystem::path& directory) {
   return config;
 }
 
-std::filesystem::path local_data_directory(const std::filesystem::path& directory) {
+LocalData read_local_data(const std::filesystem::path& directory) {
   try {
     const toml::table file = toml::parse_file((directory / local_config_file).string());
     const std::string data = file["node"]["data_directory"].value_or("");
-    return data.empty() ? std::filesystem::path() : directory / data;
+    return {.directory = data.empty() ? std::filesystem::path() : directory / data,
+            .cluster = file["cluster"]["name"].value_or("")};
   } catch (const toml::parse_error&) {
     return {};
   }

@@ -53,7 +53,12 @@ inline constexpr const char* local_data_folder = "data";
 [[nodiscard]] std::filesystem::path fresh_local_profile(const std::filesystem::path& directory);
 /// Reads the configuration file in a node's directory. The user may have edited it.
 [[nodiscard]] Result<LocalConfig> read_local_config(const std::filesystem::path& directory);
-/// Returns the data directory that the file in a node's directory names, or an empty path.
-[[nodiscard]] std::filesystem::path local_data_directory(const std::filesystem::path& directory);
+
+struct LocalData {
+  std::filesystem::path directory = {};
+  std::string cluster = {};  ///< the name of the cluster
+};
+/// Reads only these two settings from that file. A setting that cannot be read is empty.
+[[nodiscard]] LocalData read_local_data(const std::filesystem::path& directory);
 
 }  // namespace coterie::admin_tool
