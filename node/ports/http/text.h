@@ -34,7 +34,7 @@ using Pairs = std::vector<std::pair<std::string, std::string>>;
 /// second, as in RFC 3339. Digits beyond the milliseconds are dropped. Returns nullopt unless the
 /// time lies in the years 1970 to 9999.
 [[nodiscard]] std::optional<std::uint64_t> parse_date(std::string_view text);
-/// Like parse_date(), for the dates that limit a signature or a policy. As in ISO 8601, it demands
+/// Like parse_date(), for the expiration of a POST policy. As in ISO 8601, it demands
 /// the capital letters T and Z, where RFC 3339 also allows a small letter or a space.
 [[nodiscard]] std::optional<std::uint64_t> parse_strict_date(std::string_view text);
 

@@ -6,6 +6,7 @@
 
 #include "base/text/base64.h"
 #include "node/ports/s3/formats/form.h"
+#include "node/ports/s3/formats/signature.h"
 
 namespace coterie::s3 {
 namespace {
@@ -68,6 +69,17 @@ TEST_CASE("a POST policy is refused if its date is malformed") {
     const auto checked = policy_with(date);
     CHECK_MESSAGE((!checked && checked.error().fault == Fault::invalid_policy), std::string(date));
     CHECK_MESSAGE(!parse_strict_date(date), std::string(date));
+  }
+}
+
+TEST_CASE("the date of a signature may have any form of RFC 3339") {
+  constexpr std::uint64_t noon_ms = 1'893'499'200'000;
+  for (const char* date : {"2030-01-01 12:00:00+00:00", "2030-01-01t12:00:00z"}) {
+    const Request request{
+        .method = "GET",
+        .raw_path = "/",
+        .headers = {{"authorization", "AWS key:signature"}, {"x-amz-date", date}}};
+    CHECK_MESSAGE(claim_of(request, "", noon_ms).has_value(), std::string(date));
   }
 }
 

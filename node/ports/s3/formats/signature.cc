@@ -24,7 +24,7 @@ constexpr std::string_view version_2_parameters =
     "select-type tagging torrent uploadId uploads versionId versioning versions website ";
 
 Outcome<void> check_skew(std::string_view date, std::uint64_t now_ms) {
-  const auto time_ms = parse_strict_date(date);
+  const auto time_ms = parse_date(date);
   if (!time_ms)
     return refusal(Fault::access_denied, "the request needs a valid x-amz-date or Date");
   if (*time_ms > now_ms + skew_ms || *time_ms + skew_ms < now_ms) {
@@ -138,7 +138,7 @@ Outcome<Claim> header_claim_4(const Request& request, std::string_view list, std
   }
   const auto date = request.header(request.has_header("x-amz-date") ? "x-amz-date" : "date");
   if (auto fine = check_skew(date, now_ms); !fine) return std::unexpected(fine.error());
-  claim.time = compact_date(parse_strict_date(date).value_or(0));
+  claim.time = compact_date(parse_date(date).value_or(0));
   const auto* payload = find_value(request.headers, "x-amz-content-sha256");
   if (payload == nullptr && (request.is_chunked || request.body_bytes.value_or(0) != 0)) {
     return refusal(Fault::invalid_request,
@@ -152,7 +152,7 @@ Outcome<Claim> header_claim_4(const Request& request, std::string_view list, std
 Outcome<Claim> url_claim_4(const Request& request, std::uint64_t now_ms) {
   Claim claim{.signature = std::string(request.parameter("X-Amz-Signature")),
               .time = std::string(request.parameter("X-Amz-Date"))};
-  const auto begin_ms = parse_strict_date(claim.time);
+  const auto begin_ms = parse_date(claim.time);
   if (request.parameter("X-Amz-Algorithm") != version_4 || !begin_ms ||
       !read_credential(request.parameter("X-Amz-Credential"), claim)) {
     return refusal(Fault::authorization_query_error);
