@@ -43,14 +43,27 @@ class Conditions(WithCluster):
 
     def test_no_write_ignores_a_condition(self):
         put = {"op": "put", "key": self.key, "value": "v"}
+        blind = [("POST", "transaction", {"steps": [put]}), ("POST", "batch", {"requests": [put]})]
+        readers = [("PUT", "readers/copy", {"cursor": "a"}), ("DELETE", "readers/copy", None)]
         for name in ("If-Match", "If-None-Match", "Coterie-Context"):
-            for method, path, body in (("POST", "transaction", {"steps": [put]}),
-                                       ("POST", "batch", {"requests": [put]}),
-                                       ("PUT", "readers/copy", {"cursor": "a"}),
-                                       ("DELETE", "readers/copy", None)):
+            for method, path, body in blind if name == "Coterie-Context" else blind + readers:
                 answer = self.http.send(method, "/v1/buckets/log/" + path, body, {name: "*"})
                 self.gives("invalid_argument", answer, "for one key")
         self.gives("not_found", self.http.get("log", self.key))
+
+    def test_a_header_that_changes_no_outcome_is_ignored(self):
+        for name, value in (("Coterie-Context", "AA"), ("If-None-Match", '"x"')):
+            context = self.http.put("log", self.key, "old").headers["Coterie-Context"]
+            put = {"op": "put", "key": self.key}
+            for path, body in (
+                    ("batch", {"requests": [put | {"value": "batch", "context": context}]}),
+                    ("transaction", {"steps": [put | {"value": "transaction",
+                                                      "if": {"value": "batch"}}]})):
+                answer = self.http.send("POST", "/v1/buckets/log/" + path, body, {name: value})
+                self.gives(200, answer)
+                self.assertEqual(self.http.get("log", self.key).body, path.encode())
+            self.gives(204, self.http.send("DELETE", "/v1/buckets/log/readers/copy", None,
+                                           {name: value}))
 
 
 if __name__ == "__main__":

@@ -281,11 +281,14 @@ bool write_may_replace(const http::Request& request, std::uint64_t revision) {
          (none_match == nullptr || !names(*none_match, true));
 }
 
-Result<void> check_no_conditions(const http::Request& request) {
-  for (const char* name : {"if-match", "if-none-match", "coterie-context"}) {
-    if (!request.has_header(name)) continue;
-    return invalid("the header " + shown(name) + " applies only to a request for one key");
-  }
+Result<void> check_no_conditions(const http::Request& request, bool is_blind) {
+  const auto refusal = [](const std::string& header) {
+    return invalid("the header " + header + " applies only to a request for one key");
+  };
+  if (request.has_header("if-match")) return refusal("If-Match");
+  // These resources have no ETags, so If-None-Match with a list of them is true.
+  if (request.header("if-none-match") == "*") return refusal("If-None-Match: *");
+  if (is_blind && request.has_header("coterie-context")) return refusal("Coterie-Context");
   return {};
 }
 

@@ -35,8 +35,9 @@ struct RecordRequest {
 [[nodiscard]] Result<void> read_write_headers(const http::Request& request, RecordRequest& write);
 /// Evaluates If-Match and If-None-Match for a write. An absent record has the revision 0.
 [[nodiscard]] bool write_may_replace(const http::Request& request, std::uint64_t revision);
-/// Refuses the headers with the conditions of one record, for a write that would ignore them.
-[[nodiscard]] Result<void> check_no_conditions(const http::Request& request);
+/// Refuses the headers with the conditions of one record, for a write that would ignore them. A
+/// context is refused only if `is_blind`: the write would replace values without any check.
+[[nodiscard]] Result<void> check_no_conditions(const http::Request& request, bool is_blind = false);
 /// Returns the sort keys that a range delete selects. Refuses a request with an empty bound, or
 /// with a header such as If-Match, because its client probably wants to delete less.
 [[nodiscard]] Result<wire::SortKeyRange> range_to_delete(const http::Request& request,

@@ -158,8 +158,13 @@ void run_batch(Exchange& exchange) {
   const auto writes = [](const Result<RecordRequest>& request) {
     return request && request->kind != RecordRequest::Kind::get;
   };
+  const bool is_blind = std::ranges::any_of(*requests, [](const Result<RecordRequest>& request) {
+    return request && !request->context &&
+           (request->kind == RecordRequest::Kind::put ||
+            request->kind == RecordRequest::Kind::remove);
+  });
   if (std::ranges::any_of(*requests, writes) &&
-      !exchange.accepts(check_no_conditions(exchange.request())))
+      !exchange.accepts(check_no_conditions(exchange.request(), is_blind)))
     return;
   exchange.run(std::make_unique<BatchJob>(exchange, *std::move(requests)));
 }

@@ -111,8 +111,11 @@ class TransactionJob final : public Job {
 void run_transaction(Exchange& exchange) {
   const auto transaction = parse_transaction(std::exchange(exchange.body(), {}));
   if (!exchange.accepts(transaction)) return;
+  const bool is_blind = std::ranges::all_of(transaction->steps, [](const Transaction::Step& step) {
+    return step.numbers.condition == wire::Condition::none;
+  });
   if (std::ranges::any_of(transaction->steps, &Transaction::Step::writes) &&
-      !exchange.accepts(check_no_conditions(exchange.request()))) {
+      !exchange.accepts(check_no_conditions(exchange.request(), is_blind))) {
     return;
   }
   for (const auto& step : transaction->steps) {
