@@ -282,6 +282,35 @@ TEST_CASE_FIXTURE(Versioned, "earlier releases see no checksum for which they la
   CHECK(old_release_sees("version") == Algorithm::none);
 }
 
+TEST_CASE_FIXTURE(Versioned, "both stored forms of a SHA-512 checksum are read and restored") {
+  // An empty inline object as 0.4.0 has stored it, and one whose checksum follows behind it.
+  const Bytes in_place("\5\0\1m\0\1a\1\7\0\1x\0\0\0", 15);
+  const Bytes behind("\5\0\1m\0\1b\1\0\0\0\0\0\0\0\0\0\0\0\0\0\7\0\1x", 25);
+  CHECK(encoded(decoded<Object>(in_place).value()) == in_place);
+  CHECK(encoded(decoded<ObjectAndChecksum>(behind).value()) == behind);
+  Versioned backup;
+  backup.stored.round([&](Draft& draft) {
+    draft.put("oa", in_place, 0);
+    draft.put("ob", behind, 0);
+    for (const char* contents : {"da", "db"}) draft.put(contents, encoded(Bytes()), 0);
+  });
+  PaperRestore restore{backup, *this};
+  restore.prepare();
+  restore.repeat(Step::install);
+  for (const char* name : {"a", "b"}) {
+    const Checksum checksum = (*this)(Read{.name = name}).value().object.checksum;
+    CHECK(checksum.algorithm == Algorithm::sha512);
+    CHECK(checksum.digest == "x");
+  }
+  stored.round([](Draft& draft) {
+    const auto seen_by_old_releases = [&draft](const char* key) {
+      return decoded<Object>(draft.get(key).value().value).value().checksum.algorithm;
+    };
+    CHECK(seen_by_old_releases("oa") == Algorithm::sha512);
+    CHECK(seen_by_old_releases("ob") == Algorithm::none);
+  });
+}
+
 TEST_CASE_FIXTURE(Versioned, "an index of format 1 keeps its bytes, and opens nothing") {
   // A head and an object as the last release has stored them. The bucket was public when the object
   // got the ACL public-read.
