@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <chrono>
@@ -72,9 +73,10 @@ int run_doctor(const Options& options, const DoctorOptions& own) {
   auto diagnosis = doctor::diagnose(*cluster);
   const NodeNames names = names_in(documents->status);
   for (auto& finding : diagnosis.findings) finding.text = names.added_to(finding.text);
-  return show(options, doctor::report_document(diagnosis),
-              Rendered{.text = doctor::report_text(diagnosis, wants_color()),
-                       .is_well = diagnosis.findings.empty()});
+  return show(
+      options, doctor::report_document(diagnosis),
+      Rendered{.text = doctor::report_text(diagnosis, wants_color()),
+               .is_well = std::ranges::all_of(diagnosis.findings, &doctor::Finding::is_harmless)});
 }
 
 std::vector<doctor::BundlePart> collect(const Members& members, const doctor::Documents& seen) {
@@ -167,7 +169,7 @@ Command doctor_command() {
        .details = "It checks clocks, versions, certificates, limits, siblings, the speed of each "
                   "node, and the spread of the load. It changes nothing.",
        .examples = R"(
-  cluster-admin doctor                        exit code 0: no findings
+  cluster-admin doctor                        exit code 0: nothing to worry about
   cluster-admin doctor --duration 1m          measure the load for a minute)"},
       declare_duration, run_doctor);
 }

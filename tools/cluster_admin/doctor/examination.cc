@@ -92,7 +92,8 @@ Examination read_status(const Json& status) {
         {.code = text_at(problem, "code"),
          .severity = problem.at("level") == "critical" ? Severity::critical : Severity::warning,
          .node = text_at(problem, "node"),
-         .text = text_at(problem, "text")});
+         .text = text_at(problem, "text"),
+         .is_harmless = problem.at("level") == "ok"});
   }
   if (status.at("partitions").is_null()) return out;
   read_sites(status.at("cluster"), out);

@@ -22,6 +22,7 @@ struct Finding {
   /// The record keys that this finding is about. They must not appear in the other fields, so that
   /// `cluster-admin bundle` can keep users' keys out of its output.
   std::vector<std::string> keys{};
+  bool is_harmless = false;  ///< if true, `doctor` prints the finding, but still ends with 0
 };
 
 struct Usage {
