@@ -81,6 +81,7 @@ foreach name, options : {
   'redis_tools': {'suites': ['asan', 'tsan']},
   'redis_tracking': {'suites': ['asan', 'tsan']},
   'redis_transactions': {},
+  'repeated_writes': {},
   'replanning': {},
   'rotation': {},
   'sdk': {'needs': libcoterie},

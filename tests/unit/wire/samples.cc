@@ -82,6 +82,24 @@ void add_merging(std::vector<SampleFrame>& out) {
                  encode(PurgeApplyReply{.foldable = {0, 2}, .actor = ActorId{9}}, envelope)});
 }
 
+void add_repetitions(std::vector<SampleFrame>& out) {
+  out.push_back({"put_repeated", encode(Put{.id = {.high = 1, .low = 2},
+                                            .key = key(),
+                                            .not_after_ms = 2000,
+                                            .repeats_after_ms = 1000},
+                                        envelope)});
+  out.push_back({"put_named", encode(Put{.id = {.high = 1, .low = 2},
+                                         .key = key(),
+                                         .repeats_after_ms = 1000,
+                                         .stamp = 64,
+                                         .lane = 7,
+                                         .repetition = 1,
+                                         .is_stamp_rough = true,
+                                         .age_ms = 30},
+                                     envelope)});
+  out.push_back({"put_reply_timestamp", encode(PutReply{.timestamp = 65}, envelope)});
+}
+
 void add_client(std::vector<SampleFrame>& out) {
   out.push_back(
       {"get", encode(Get{.key = key(), .r = Quorum{2}, .want_evidence = true, .forwarded = true},
@@ -98,21 +116,6 @@ void add_client(std::vector<SampleFrame>& out) {
       {"put_sloppy",
        encode(Put{.id = {.high = 1, .low = 2}, .key = key(), .value = "v", .sloppy = Sloppy::yes},
               envelope)});
-  out.push_back({"put_repeated", encode(Put{.id = {.high = 1, .low = 2},
-                                            .key = key(),
-                                            .not_after_ms = 2000,
-                                            .repeats_after_ms = 1000},
-                                        envelope)});
-  out.push_back({"put_named", encode(Put{.id = {.high = 1, .low = 2},
-                                         .key = key(),
-                                         .repeats_after_ms = 1000,
-                                         .stamp = 64,
-                                         .lane = 7,
-                                         .repetition = 1,
-                                         .is_stamp_rough = true,
-                                         .age_ms = 30},
-                                     envelope)});
-  out.push_back({"put_reply_timestamp", encode(PutReply{.timestamp = 65}, envelope)});
   out.push_back({"ring_reply_clock", encode(RingReply{.clock_ms = 1000}, envelope)});
   const RingMember slow{
       .node = {.high = 1, .low = 2}, .client_address = {}, .peer_address = {}, .is_slow = true};
@@ -641,6 +644,7 @@ std::vector<SampleFrame> sample_frames() {
   add_session(out);
   add_client(out);
   add_merging(out);
+  add_repetitions(out);
   add_ring(out);
   add_registers(out);
   add_replica(out);
