@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 #include <cstddef>
+#include <utility>
 
 #include "base/hash.h"
 #include "base/limits.h"
@@ -31,6 +32,11 @@ void WriteName::add_to(wire::Put& put) const {
   put.lane = lane;
   put.repetition = repetition;
   put.is_stamp_rough = is_rough;
+}
+
+bool WriteName::is_too_old(std::uint64_t lead_ms) const {
+  return repetition != 0 && lane == 0 &&
+         std::cmp_greater(lead_ms, (2 * limits::max_clock_skew).count());
 }
 
 std::uint64_t WriteName::request_high() const {

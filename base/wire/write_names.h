@@ -29,6 +29,9 @@ struct WriteName {
     return {put.stamp, put.lane, put.repetition, put.is_stamp_rough};
   }
   void add_to(wire::Put& put) const;
+  /// Returns true if a repetition could lose against a much earlier write, because an owner's time
+  /// has proved to be `lead_ms` ahead of the sender's.
+  [[nodiscard]] bool is_too_old(std::uint64_t lead_ms) const;
   /// Returns the RequestId::high that the sender must give all attempts of a write with a lane.
   [[nodiscard]] std::uint64_t request_high() const;
 };

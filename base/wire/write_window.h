@@ -23,8 +23,8 @@ class WriteWindow {
   /// Notes that the attempts so far may have been executed, and that the next one replaces them.
   /// Returns the time at which their windows have closed. Send the next attempt only then.
   Instant abandon();
-  /// Returns true if a refusal has shown that an owner's time is ahead of `cluster_time`.
-  [[nodiscard]] bool is_clock_behind() const { return lead_ms_ != 0; }
+  /// Returns how far refusals have shown an owner's time to be ahead of `cluster_time`.
+  [[nodiscard]] std::uint64_t lead_ms() const { return lead_ms_; }
   /// Returns the wire::Put::repeats_after_ms of the next attempt.
   [[nodiscard]] std::uint64_t abandoned_ms() const { return abandoned_ms_; }
 

@@ -514,8 +514,12 @@ void ClientCore::on_reply(const Links::Sent& sent, const wire::FrameHeader& head
 }
 
 void ClientCore::on_failure(Call& call, Error error, bool was_sent) {
-  if (call.window.widen(error, env_.clock.now()) || in_doubt_.drops_name(call, error))
-    return wait_for(call, call.target);
+  if (call.window.widen(error, env_.clock.now()) || in_doubt_.drops_name(call, error)) {
+    if (!has_too_old_name(call)) return wait_for(call, call.target);
+    error = {.code = ErrorCode::unknown_outcome,
+             .message = "the nodes' clocks differ too much to repeat the write safely",
+             .reason = ErrorReason::not_repeatable};
+  }
   if (error.reason == ErrorReason::not_repeatable && executed(error.code) == Executed::unknown) {
     call.is_in_doubt = true;
     return finish(call, std::move(error));

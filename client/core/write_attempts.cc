@@ -49,6 +49,11 @@ bool are_names_known(const Ring& ring) {
          });
 }
 
+bool has_too_old_name(const Call& call) {
+  const auto* write = std::get_if<WriteCall>(&call.request);
+  return write != nullptr && write->named.taken.name.is_too_old(call.window.lead_ms());
+}
+
 std::uint64_t open_window(Call& call, const Ring& ring, Duration latency) {
   if (ring.clock == WallTime()) return 0;
   Duration way = call.deadline - call.sent;
@@ -85,8 +90,8 @@ void WritesInDoubt::on_start(Call& call, ChangeNumbers& changes) {
   const Entry& entry = found->second;
   const bool is_same = entry.fingerprint == fingerprint_of(write.write);
   write.named = {.taken = {.name = entry.name},
-                 .has_one_effect = is_same,
-                 .is_retry = is_same && entry.name.stamp == 0};
+                 .has_one_effect = entry.has_one_effect,
+                 .is_retry = is_same && entry.name.repetition == 0};
   if (!is_same) write.named.taken.name.repetition = 0;
   write.id = {.high = entry.id.high, .low = entry.id.low + (write.named.is_retry ? 0 : 1)};
   call.window = entry.window;
@@ -144,8 +149,11 @@ void WritesInDoubt::on_failed(Call& call, Error& error, ChangeNumbers& changes) 
   const bool is_first = write.id.low == 1 && !write.named.is_retry;
   if (is_first && !call.is_in_doubt) return;
   if (names_ != nullptr) names_->give_back(write.named.taken, true);
-  Entry entry{
-      .id = write.id, .window = call.window, .over = call.began, .name = write.named.taken.name};
+  Entry entry{.id = write.id,
+              .window = call.window,
+              .over = call.began,
+              .name = write.named.taken.name,
+              .has_one_effect = write.named.has_one_effect};
   const bool is_change_in_doubt = call.change != 0 && call.is_in_doubt;
   if (is_change_in_doubt && call.sent - call.first_sent > register_retry_age) {
     error.reason = ErrorReason::not_repeatable;
@@ -159,7 +167,9 @@ void WritesInDoubt::on_failed(Call& call, Error& error, ChangeNumbers& changes) 
     entry.first_sent = call.first_sent;
   }
   if (call.is_in_doubt) {
-    if (may_repeat && entry.name.stamp != 0) ++entry.name.repetition;
+    // A write that replaces others carries their name, and has none of its own.
+    const bool has_own_name = entry.name.stamp != 0 && (is_first || entry.name.repetition != 0);
+    if (may_repeat && has_own_name) ++entry.name.repetition;
     // The clock of one node may be ahead, and that of another behind.
     entry.over = std::max<Instant>(entry.window.abandon(), call.sent) + 2 * limits::max_clock_skew;
     // A change of a register may wait at its owner until its deadline.

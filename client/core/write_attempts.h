@@ -31,6 +31,9 @@ void set_time_to_live(Call& call, const Clock& clock);
 /// Returns true if all nodes give the attempts of a named write one effect.
 [[nodiscard]] bool are_names_known(const Ring& ring);
 
+/// Applies WriteName::is_too_old() to a call.
+[[nodiscard]] bool has_too_old_name(const Call& call);
+
 /// Remembers the writes with PutOptions::replaces_in_doubt whose outcome is unknown, until the next
 /// such write of the same key repeats or replaces them. It holds at most limits::client_calls
 /// writes.
@@ -53,6 +56,7 @@ class WritesInDoubt {
     WriteWindow window;
     Instant over;  // after this time, no owner begins the write
     WriteName name = {};
+    bool has_one_effect = false;    // as in NamedWrite
     std::uint64_t fingerprint = 0;  // of the write; 0 if even an equal write replaces it
     RequestId change = {};          // zero unless the bucket is linearizable
     Instant first_sent = {};

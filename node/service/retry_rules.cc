@@ -52,7 +52,7 @@ NextAttempt next_attempt(Error& error, RetryState& state, const FailedAttempt& f
   }
   if (state.window.widen(error, failed.now)) {
     error.retry_after_ms = 0;
-    state.name.is_rough = state.window.is_clock_behind();
+    state.name.is_rough = state.window.lead_ms() != 0;
   }
   Duration pause = std::max<Duration>(std::chrono::milliseconds(error.retry_after_ms),
                                       local_backoff.doubled(state.tries));
@@ -66,6 +66,12 @@ NextAttempt next_attempt(Error& error, RetryState& state, const FailedAttempt& f
       pause = std::max(pause, state.window.abandon() - failed.now);
     state.may_have_run = !failed.only_reads;
     if (failed.only_reads) error.code = ErrorCode::unavailable;
+  }
+  if (state.name.is_too_old(state.window.lead_ms())) {
+    error = {.code = ErrorCode::unknown_outcome,
+             .message = "the write cannot be repeated safely, because this node's clock is behind",
+             .reason = ErrorReason::not_repeatable};
+    return {};
   }
   const Duration age = failed.now - state.began;
   // A node that does not know a bucket may learn of it soon, but a deleted bucket never returns.

@@ -338,7 +338,7 @@ void RetryingClient::choose_repeat(Pending& pending) {
     pending.repeat = Repeat::by_name;
     pending.taken = *taken;
     pending.name = taken->name;
-    pending.name.is_rough = pending.window.is_clock_behind();
+    pending.name.is_rough = pending.window.lead_ms() != 0;
   }
 }
 

@@ -385,6 +385,20 @@ TEST_CASE("an equal write repeats one in doubt under its name, until a node cann
   CHECK(sent[4].put().stamp == 0);
 }
 
+TEST_CASE("a write that replaces one in doubt is not executed twice either") {
+  Bench bench;
+  bench.cluster.member_features = wire::own_features;
+  fail_first(bench, 2, Answer::silence());
+  const client::PutOptions hasty{.deadline = 100ms, .replaces_in_doubt = true};
+  REQUIRE_FALSE(bench.put("k", "v", hasty));
+  REQUIRE_FALSE(bench.put("k", "other", hasty));
+  REQUIRE(bench.put("k", "other", hasty));
+  const auto& sent = bench.cluster.requests;
+  REQUIRE(sent.size() == 3);
+  CHECK_FALSE(sent[1].put().is_retry);
+  CHECK((sent[2].put().is_retry && sent[2].put().id == sent[1].put().id));
+}
+
 TEST_CASE("a call ends with unknown_outcome exactly if it may have written") {
   using enum ErrorCode;
   struct Row {

@@ -145,12 +145,21 @@ TEST_CASE("retry rules: an attempt may have been executed") {
 TEST_CASE("retry rules: all attempts of a put have one effect") {
   const Past named{.window = 250ms, .repeat = service::Repeat::by_name};
   const Past local{.window = 250ms, .repeat = service::Repeat::by_id};
+  const Past again{
+      .may_have_run = true, .window = 50ms, .repeat = service::Repeat::by_name, .repetition = 1};
   const Past last{.repeat = service::Repeat::by_name, .repetition = repetitions_most};
   const Error refusal{.code = refused, .reason = ErrorReason::not_repeatable};
   const Error doubt{.code = unknown_outcome, .reason = ErrorReason::not_repeatable};
   check_rules({
       {"with a name", {closed}, named, {}, "252 ms, in doubt, abandoned, repeated"},
       {"not executed", {unavailable}, named, {}, "2 ms"},
+      {"a clock is behind", with_pause(expired, 900), again, {}, "2 ms"},
+      {"a clock is far behind",
+       with_pause(expired, 5000),
+       again,
+       {},
+       "unknown_outcome (the write cannot be repeated safely, because this node's clock is "
+       "behind)"},
       {"no number is left", {closed}, last, {}, "unknown_outcome"},
       {"with its id", {unknown_outcome}, local, {}, "2 ms, in doubt"},
       {"the name is refused", refusal, named, {}, "0 ms, without name"},
