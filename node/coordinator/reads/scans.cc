@@ -33,7 +33,7 @@ void hide_foreign_key(Bytes& key, BucketId own) {
 /// The minimum number of records that a scan asks for again when the owners' pages differ.
 constexpr std::uint32_t differing_page_records = 256;
 /// The scan of a delete waits at most this long for the owners that its quorum does not need.
-constexpr auto wished_owner_patience = std::chrono::milliseconds(500);
+constexpr auto wished_owner_timeout = std::chrono::milliseconds(500);
 
 BytesView reach_of(BytesView stated, const std::vector<LocalScan::Entry>& entries) {
   return stated.empty() && !entries.empty() ? BytesView(entries.back().key) : stated;
@@ -175,7 +175,7 @@ void Scans::add_timers(std::uint64_t id, Operation& operation, const Now& now) {
                     make_tag({.operation = id, .kind = Kind::scan, .purpose = Purpose::deadline}));
   const Tag hedge_tag = make_tag({.operation = id, .kind = Kind::scan, .purpose = Purpose::hedge});
   if (operation.wished != 0) {
-    operation.wished_until = now.time + std::min<Duration>(stretched(wished_owner_patience),
+    operation.wished_until = now.time + std::min<Duration>(stretched(wished_owner_timeout),
                                                            (operation.deadline - now.time) / 3);
     parts_.timers.add(operation.wished_until, hedge_tag);
   }
