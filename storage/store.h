@@ -324,6 +324,8 @@ class Store {
   /// Returns how far checkpoints have fallen behind. Unlike status(), this is fast enough to be
   /// called for every write.
   [[nodiscard]] virtual Backlog backlog() const = 0;
+  /// Returns true if append() would refuse a new value of this size, because the disk is full.
+  [[nodiscard]] virtual bool is_too_full_for(std::size_t value_bytes) const = 0;
 
   /// Marks a partition as no longer damaged after it has been repaired from its other owners. This
   /// is durable once synced() reaches the returned position. Errors: closed, io.

@@ -79,6 +79,20 @@ bool Placements::has_ready_owner(PartitionId partition) {
                              [&](NodeId node) { return is_ready(node, partition); });
 }
 
+bool Placements::has_full_disk(PartitionId partition) const {
+  return links_.is_slow(self_) &&
+         copy_health(*view_, self_, partition).trouble == CopyTrouble::full;
+}
+
+std::size_t Placements::other_writers(const Asked& asked) {
+  const auto writes = [&](NodeId node) {
+    return node != self_ && !(asked.is_local && is_elsewhere(node)) &&
+           is_ready(node, asked.partition) && copy_health(*view_, node, asked.partition).can_write;
+  };
+  return static_cast<std::size_t>(
+      std::ranges::count_if(view_->epoch->readers(asked.partition), writes));
+}
+
 bool Placements::has_owner_without(std::uint64_t feature, PartitionId partition) const {
   return std::ranges::any_of(view_->epoch->readers(partition), [&](NodeId node) {
     const PeerView* peer = view_->peer(node);
@@ -143,6 +157,7 @@ std::vector<PeerLinks::Target> Placements::others(const Asked& asked, bool prefe
   for (const auto node : readers) {
     const auto target = links_.shard_of(node, asked.partition);
     if (!target || (asked.is_local && is_elsewhere(node))) continue;
+    if (asked.is_put && node == self_) continue;
     // A put may not be able to leave a silent owner, so a suspicion counts for it.
     const bool is_risky = asked.is_put && !links_.is_alive(node) &&
                           (links_.slow_nodes().empty() || view_->slow_nodes().empty());

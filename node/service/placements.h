@@ -48,6 +48,10 @@ class Placements {
   [[nodiscard]] bool has_reader_in_own_site(PartitionId partition) const;
   /// Returns true if this node is an owner, or if another owner is likely to answer.
   [[nodiscard]] bool has_ready_owner(PartitionId partition);
+  /// Returns true if this node has announced that its copy lies on a full disk.
+  [[nodiscard]] bool has_full_disk(PartitionId partition) const;
+  /// Returns how many other owners are likely to answer, and have disks that take new data.
+  [[nodiscard]] std::size_t other_writers(const Asked& asked);
   /// Returns true if an owner runs a release that lacks this bit of base/wire/feature_bits.h.
   [[nodiscard]] bool has_owner_without(std::uint64_t feature, PartitionId partition) const;
   /// Returns true if this node coordinates requests in place of the owners. It does so if it can

@@ -91,7 +91,22 @@ void Router::set_view(std::shared_ptr<const RingView> view) {
 
 bool Router::stays_here(const Bucket& bucket, BytesView partition_key) const {
   const PartitionId partition = partition_of(bucket, partition_key);
-  return view_->epoch->change(partition) == nullptr && parts_.placements.owns(partition, false);
+  return view_->epoch->change(partition) == nullptr && parts_.placements.owns(partition, false) &&
+         !parts_.placements.has_full_disk(partition);
+}
+
+bool Router::do_others_take(const Place& place, const wire::Put& put) {
+  // Only this node can judge a repeated put without a name.
+  if (put.forwarded || (put.age_ms != 0 && put.lane == 0)) return false;
+  const std::size_t copies = view_->epoch->readers(place.asked.partition).size();
+  const bool is_default = put.w.count == wire::Quorum::bucket_default;
+  // The owner that gets the put counts fallbacks and sites.
+  std::size_t needed = 1;
+  if (is_default && place.bucket->w_sites == SiteQuorum::none) needed = place.bucket->w;
+  if (!is_default && put.w.is_number()) needed = put.w.count;
+  if (put.w.count == wire::Quorum::quorum) needed = copies / 2 + 1;
+  if (put.w.count == wire::Quorum::all) needed = copies;
+  return parts_.placements.other_writers(place.asked) >= (place.asked.is_sloppy ? 1 : needed);
 }
 
 bool Router::may_leave_owner(const AnyRequest& request, PartitionId partition) {

@@ -71,6 +71,9 @@ class Router {
   [[nodiscard]] bool are_names_known() const { return are_names_known_; }
   /// Returns true if every attempt of a put in this bucket is likely to run on this node.
   [[nodiscard]] bool stays_here(const Bucket& bucket, BytesView partition_key) const;
+  /// Returns true if this owner, whose disk is full, should forward the put. Otherwise it refuses
+  /// the put itself, so that the client learns that nothing was executed.
+  [[nodiscard]] bool do_others_take(const Place& place, const wire::Put& put);
   /// Returns true if a request may leave a silent owner, and another owner is likely to answer.
   [[nodiscard]] bool may_leave_owner(const AnyRequest& request, PartitionId partition);
 

@@ -148,6 +148,11 @@ void Service::execute(const Incoming& in, const wire::Put& put) {
     return refuse(in, fits.error());
   }
   if (!is_ours(in, *place, put)) return;
+  // Only the shard that holds the key knows whether it has begun an earlier attempt.
+  if (parts_.store.is_too_full_for(put.value.size()) && router_.do_others_take(*place, put) &&
+      !parts_.coordinator.remembers(put.id, now())) {
+    return forward(in, *place, put);
+  }
   auto key = stored_key(place->token, put.key);
   if (!key) return refuse(in, key.error());
   const auto client = admit(in, *place, put);
@@ -400,7 +405,7 @@ void Service::pass_to(ShardIndex shard, const Incoming& in, const Place& place,
   passed.call.is_metered = passed.call.is_repeatable = false;
   if (!parts_.mesh.pass_on(shard, std::move(passed))) {
     return fail(*client, {.code = ErrorCode::overloaded,
-                          .message = "the queue of the shard that owns the key is full",
+                          .message = "the shard that owns the key is stuck, or its queue is full",
                           .retry_after_ms = 10});
   }
   const Duration left = deadline_of(in.call) - parts_.clock.now() + answer_grace;

@@ -76,6 +76,9 @@ class LogStore final : public Store {
   [[nodiscard]] const RecordRoles* roles() const override { return &parts_.roles; }
   [[nodiscard]] std::optional<Weight> weight_of(BytesView key, const Stored& stored) const override;
   [[nodiscard]] Backlog backlog() const override;
+  [[nodiscard]] bool is_too_full_for(std::size_t value_bytes) const override {
+    return health_.is_too_full_for(value_bytes);
+  }
   [[nodiscard]] Result<LogPosition> clear_damage(PartitionId partition) override;
   void compact(const CompactionTurn& turn) override;
   bool cancel_compaction() override;

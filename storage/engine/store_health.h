@@ -36,6 +36,10 @@ class StoreHealth {
   /// Stops the store permanently.
   void stop(std::string reason) { enter(StoreState::stopped, std::move(reason)); }
 
+  /// See Store::is_too_full_for().
+  [[nodiscard]] bool is_too_full_for(std::size_t value_bytes) const {
+    return state_ == StoreState::read_only || !has_room_for({value_bytes, true});
+  }
   [[nodiscard]] StoreState state() const { return state_; }
   /// Returns a human-readable explanation of state(). It is empty while the store is healthy.
   [[nodiscard]] const std::string& reason() const { return reason_; }

@@ -76,6 +76,9 @@ class MemoryStore final : public Store {
   [[nodiscard]] std::vector<PartitionBytes> partition_bytes() override;
   [[nodiscard]] Result<LogPosition> clear_damage(PartitionId partition) override;
   [[nodiscard]] Backlog backlog() const override { return backlog_; }
+  [[nodiscard]] bool is_too_full_for(std::size_t /*value_bytes*/) const override {
+    return state_ == StoreState::read_only;
+  }
   /// Treats all writes as synced, stops the store, and calls `done` before returning.
   void close(std::move_only_function<void()> done) override;
 
