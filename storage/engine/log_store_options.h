@@ -66,6 +66,7 @@ struct LogStoreOptions {
   std::function<void()> at_rest;
   Duration slow_write = limits::slow_log_write;
   Duration slow_pause = limits::slow_log_pause;
+  Duration idle_write = Duration::max();  ///< see SlowWrites::Options::idle
   std::size_t fill_bytes = limits::log_fill_bytes;
   Duration fill_pause = limits::log_fill_pause;
   /// The space to keep free in the table. With less than this, the store accepts only erasures. Two

@@ -83,8 +83,8 @@ void Committer::flush() {
   const auto may_write = [&]() {
     return !is_held && !segments_.waits_for_room() && !batches_.is_empty();
   };
-  while (may_write() && writer_->fits(batches_.oldest()) && !slow_writes_.is_slow() &&
-         !options_.is_memory_short()) {
+  while (may_write() && writer_->fits(batches_.oldest()) && !options_.is_memory_short() &&
+         !slow_writes_.is_slow()) {
     write_here();
     if (failure_) return;
   }
@@ -101,9 +101,8 @@ void Committer::flush() {
 /// which is quick, and no other thread has to be woken.
 void Committer::write_here() {
   auto batch = batches_.take_oldest(synced_);
-  const Instant began = slow_writes_.begin();
   const auto done = writer_->write(batch);
-  slow_writes_.end(began);
+  slow_writes_.end();
   if (!done) return keep_unwritten(std::move(batch), done.error());
   note_written(batch);
   segments_.on_written();
