@@ -245,8 +245,8 @@ std::optional<int> run_node(Config config, const std::string& config_path,
   coterie::accounts::NodeAccounts users(config, clock, **log);
   coterie::accounts::Audit& audit = users.accounts().audit();
   coterie::Signals signals(clock, **log, [&log = **log, &audit] {
-    if (auto opened = log.reopen(); !opened) log.error("node", opened.error().message);
-    if (auto opened = audit.open(); !opened) log.error("audit", opened.error().message);
+    log.reopen();
+    audit.reopen();
   });
   coterie::Ports ports;
   const auto of_redis = coterie::redis::register_functions();
@@ -297,10 +297,10 @@ std::optional<int> run_node(Config config, const std::string& config_path,
       [&node = *node, record_reload] { record_reload(node.read_files_again()); });
   users.start();
   const auto outcome = node->run();
-  users.stop();
+  const bool may_restart = users.stop();
   signals.end_service();
   comeback = node->comeback();
-  if (outcome) return node->wants_restart() ? std::nullopt : std::optional(0);
+  if (outcome) return node->wants_restart() && may_restart ? std::nullopt : std::optional(0);
   return outcome.error().code == coterie::ErrorCode::refused ? exit_restored : 1;
 }
 

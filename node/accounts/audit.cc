@@ -1,13 +1,10 @@
 #include "node/accounts/audit.h"
 
 #include <fcntl.h>
-#include <unistd.h>
 
 #include <array>
-#include <cerrno>
 #include <chrono>
 #include <ctime>
-#include <system_error>
 #include <utility>
 
 #include <nlohmann/json.hpp>
@@ -49,25 +46,34 @@ Audit::Audit(std::string path, const Clock& clock, Log& log)
 
 Result<void> Audit::open() {
   if (path_.empty()) return {};
-  const int file =
-      ::open(path_.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NONBLOCK, 0640);
-  if (file < 0) {
-    const std::string why = std::generic_category().message(errno);
-    return fail(ErrorCode::io, "log.audit_file: cannot open " + path_ + ": " + why);
-  }
+  auto file = LineFile::open(
+      {.path = path_,
+       .flags = O_NONBLOCK,
+       .mode = 0640,
+       .on_unwritten =
+           [this](std::string_view line) { log_unwritten(line.substr(0, line.size() - 1)); },
+       .on_reopen_error =
+           [this](const Error& why) { log_.error("audit", "log.audit_file: " + why.message); }});
+  if (!file) return fail(file.error().code, "log.audit_file: " + file.error().message);
   const std::scoped_lock lock(mutex_);
-  file_ = FileDescriptor(file);
+  file_ = *std::move(file);
   return {};
+}
+
+void Audit::reopen() {
+  const std::scoped_lock lock(mutex_);
+  if (file_ != nullptr) file_->reopen();
 }
 
 void Audit::record(const Entry& entry) {
   const std::string line = audit_line(entry, clock_.wall_now());
   if (path_.empty()) return log_.info("audit", line);
-  const std::string whole = line + '\n';
   const std::scoped_lock lock(mutex_);
-  if (::write(file_.get(), whole.data(), whole.size()) != std::ssize(whole)) {
-    log_.error("audit", "cannot write this line to " + path_ + ": " + line);
-  }
+  if (file_ == nullptr || !file_->append(line + '\n')) log_unwritten(line);
+}
+
+void Audit::log_unwritten(std::string_view line) const {
+  log_.error("audit", "cannot write this line to " + path_ + ": " + std::string(line));
 }
 
 void Audit::record_limited(const Entry& entry) {

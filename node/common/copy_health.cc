@@ -1,6 +1,7 @@
 #include "node/common/copy_health.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 namespace coterie {
@@ -87,6 +88,15 @@ std::vector<SlowNode> avoided_nodes(const RingView& view) {
   }
   std::ranges::sort(out);
   return out;
+}
+
+std::string stuck_words(std::uint64_t shards) {
+  std::string numbers;
+  for (std::uint64_t left = shards; left != 0; left &= left - 1) {
+    numbers += (numbers.empty() ? "" : ", ") + std::to_string(std::countr_zero(left));
+  }
+  return (std::has_single_bit(shards) ? "shard " + numbers + " is" : "shards " + numbers + " are") +
+         " stuck in a call of the file system";
 }
 
 std::string replace_advice(NodeId node) {

@@ -50,6 +50,10 @@ struct CopyHealth {
 /// that are slow, and those whose disks take no writes.
 [[nodiscard]] std::vector<SlowNode> avoided_nodes(const RingView& view);
 
+/// Says which shards are stuck, as in "shard 2 is stuck". `shards` is DiskTrouble::stuck, and not
+/// 0.
+[[nodiscard]] std::string stuck_words(std::uint64_t shards);
+
 /// Returns the command that replaces a node whose disk has failed, as advice for an operator.
 [[nodiscard]] std::string replace_advice(NodeId node);
 

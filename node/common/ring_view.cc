@@ -16,6 +16,7 @@ constexpr std::uint8_t meta_format = 1;
 /// Marks the field MemberMeta::disks, so that other bytes at the end never make a disk look bad.
 constexpr std::uint8_t disks_tag = 1;
 constexpr std::uint8_t redis_ports_tag = 2;
+constexpr std::uint8_t stuck_shards_tag = 3;
 static_assert(limits::shards_most <= 64, "DiskTrouble has a bit for each shard");
 
 void write_address(ByteWriter& writer, const Address& address) {
@@ -51,6 +52,16 @@ void write_disks(ByteWriter& writer, const DiskTrouble& disks) {
 DiskTrouble read_disks(ByteReader& reader) {
   if (reader.u8() != disks_tag) return {};
   return {.failed = reader.varint(), .hung = reader.varint(), .full = reader.varint()};
+}
+
+void read_tagged_fields(ByteReader& reader, MemberMeta& meta) {
+  const auto next_tag = [&reader] { return reader.left() > 0 ? reader.u8() : std::uint8_t{0}; };
+  std::uint8_t tag = next_tag();
+  if (tag == redis_ports_tag) {
+    for (Address* each : {&meta.sentinel, &meta.replica}) *each = read_address(reader, meta.redis);
+    tag = next_tag();
+  }
+  if (tag == stuck_shards_tag) meta.disks.stuck = reader.varint();
 }
 
 /// An Entry consists of a node and a flag.
@@ -122,6 +133,10 @@ Bytes encode_meta(const MemberMeta& meta) {
     for (const Address& each : {meta.sentinel, meta.replica})
       write_address(writer, each, meta.redis);
   }
+  if (meta.disks.stuck != 0) {
+    writer.u8(stuck_shards_tag);
+    writer.varint(meta.disks.stuck);
+  }
   return out;
 }
 
@@ -162,10 +177,7 @@ Result<MemberMeta> decode_meta(BytesView bytes) {
     meta.slow = decode_flagged<SlowNode>(reader.sized());
     meta.http = read_address(reader, meta.client);
     if (reader.left() > 0) meta.disks = read_disks(reader);
-    if (reader.left() > 0 && reader.u8() == redis_ports_tag) {
-      for (Address* each : {&meta.sentinel, &meta.replica})
-        *each = read_address(reader, meta.redis);
-    }
+    read_tagged_fields(reader, meta);
   }
   // Ignore any remaining bytes: newer versions may append more fields.
   if (!reader.ok() || meta.shards == 0 || meta.shards > limits::shards_most) {

@@ -47,6 +47,7 @@ struct DiskTrouble {
   std::uint64_t failed = 0;  ///< a write or sync has failed, so the shard has stopped
   std::uint64_t hung = 0;    ///< no sync returns
   std::uint64_t full = 0;
+  std::uint64_t stuck = 0;  ///< the shard's loop is blocked; its disk also counts as hung or failed
 
   bool operator==(const DiskTrouble&) const = default;
 };

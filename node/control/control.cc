@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <set>
 #include <utility>
 
@@ -150,7 +151,7 @@ Control::Control(Environment environment, Options options, Random random, OnView
                .on_ping_refused = [this] { views_.on_step(views_.clock().give_up_check()); }},
               gossip_options(options_), seal_of(options_.config), random.fork()),
       members_(options_.identity.node, epochs_, gossip_.gossip()),
-      names_({env_.files, env_.log, calls_, gossip_.gossip(), env_.worker}, own_name(options_)),
+      names_({env_.files, env_.log, calls_, gossip_.gossip()}, own_name(options_)),
       unheard_nodes_({env_.clock, env_.timers, env_.log, calls_, epochs_, members_, gossip_,
                       [this](std::string why) { restore_.end(std::move(why)); },
                       [this](const Address& door, auto why) { on_unheard(door, why); },
@@ -159,8 +160,8 @@ Control::Control(Environment environment, Options options, Random random, OnView
                       .contacts = contacts_of(options_.config),
                       .run = options_.run,
                       .is_bound_at_door = is_bound_at_door(options_.config)}),
-      views_({env_.clock, env_.files, env_.worker}, gossip_.gossip(), epochs_, std::move(on_view)),
-      mark_keeper_({env_.files, env_.log, env_.worker, options_.mark_keepers > 0}),
+      views_({env_.clock, env_.files}, gossip_.gossip(), epochs_, std::move(on_view)),
+      mark_keeper_({env_.files, env_.log, options_.mark_keepers > 0}),
       restore_(restore_seams(), {options_.identity, options_.run, env_.files, voting_},
                options_.mark_keepers),
       founding_(founding_seams(),
@@ -172,17 +173,15 @@ Control::Control(Environment environment, Options options, Random random, OnView
                .is_spare = options_.config.node.is_spare,
                .contacts = contacts_of(options_.config)}),
       decisions_({env_.timers, env_.log, calls_, voting_, members_, restore_,
-                  [this](const auto& epoch) { learn(epoch); }},
+                  std::bind_front(&Control::learn, this)},
                  random.fork()),
-      fetcher_({env_.log, calls_, members_,
-                [this](const auto& epoch) {
-                  learn(epoch);
-                  restore_.seek_missed_epoch();
-                }}),
+      fetcher_(
+          {env_.log, calls_, members_,
+           [this](const auto& epoch) { learn(epoch, [this] { restore_.seek_missed_epoch(); }); }}),
       changes_({env_.clock, env_.timers, env_.log, calls_, members_, decisions_},
                options_.identity.shards),
       survey_(
-          {calls_, env_.files, epochs_, unheard_nodes_.questions(), names_,
+          {calls_, env_.files.blocking(), epochs_, unheard_nodes_.questions(), names_,
            [this] { return status_.get(); }, env_.sizes,
            [this](NodeFacts& facts, bool is_lasting) { autopilot_.complete(facts, is_lasting); }},
           facts_of(options_)),
@@ -195,8 +194,8 @@ Control::Control(Environment environment, Options options, Random random, OnView
       address_({env_.clock, env_.log, members_, decisions_},
                announced(options_.config).gossip.text(), random.fork()),
       fences_({env_.clock, env_.log, members_, voting_, decisions_}),
-      requests_({calls_, epochs_, gossip_, keys_, founding_, fetcher_, voting_, decisions_,
-                 changes_, restore_, mark_keeper_, survey_, orders_.pushes()}) {}
+      requests_({calls_, env_.files, epochs_, gossip_, keys_, founding_, fetcher_, voting_,
+                 decisions_, changes_, restore_, mark_keeper_, survey_, orders_.pushes()}) {}
 
 RestoreCheck::Seams Control::restore_seams() {
   return {.clock = env_.clock,
@@ -223,7 +222,7 @@ Founding::Seams Control::founding_seams() {
           .epochs = epochs_,
           .questions = unheard_nodes_.questions(),
           .is_empty = is_empty,
-          .adopt = [this](const auto& epoch) { adopt(epoch); },
+          .adopt = std::bind_front(&Control::adopt, this),
           .on_round = [this] { status_.report(); },
           .on_foreign = [this](const auto& epoch) { note_foreign(epoch); },
           .on_mistake = [this] { views_.repeat(); }};
@@ -234,8 +233,8 @@ EpochPushes::Seams Control::pushes_seams() {
     env_.epoch_in_use ? env_.epoch_in_use(std::move(then)) : then(epochs_.newest()->number());
   };
   // A node that has not begun yet may turn out to be the double of another.
-  const auto take = [this](const auto& epoch) {
-    if (view() != nullptr) learn(epoch);
+  const auto take = [this](const auto& epoch, EpochLog::Adopted then) {
+    view() != nullptr ? learn(epoch, std::move(then)) : then();
   };
   return {.calls = calls_, .members = members_, .learn = take, .epoch_in_use = epoch_in_use};
 }
@@ -250,7 +249,7 @@ Orders::Seams Control::orders_seams() {
           .decisions = decisions_,
           .changes = changes_,
           .survey = survey_,
-          .adopt = [this](const auto& epoch) { adopt(epoch); },
+          .adopt = std::bind_front(&Control::adopt, this),
           .view = [this] { return look(); },
           .pushes = pushes_seams()};
 }
@@ -309,7 +308,7 @@ void Control::begin() {
   unheard_nodes_.silent_nodes().start();
   if (epochs_.newest() != nullptr) {
     restore_.begin(true);
-    adopt(epochs_.newest());
+    on_adopted(view() == nullptr);
     decisions_.finish_later();
   } else if (recovery() || initial_members.empty()) {
     status_.report();
@@ -330,13 +329,14 @@ void Control::choose_times() {
 }
 
 void Control::leave(std::function<void()> done) {
-  mark_keeper_.keep(true);
+  mark_keeper_.keep();
   gossip_.leave(std::move(done));
 }
 
 /// Runs about once a second. Checks whether this node's disk was restored to an older state, keeps
 /// its address in the epoch up to date, and sends and saves the nodes' marks.
 void Control::on_interval() {
+  env_.files.tick();
   if (env_.look_at_logs) env_.look_at_logs();
   restore_.look_further();
   status_.report();
@@ -403,6 +403,17 @@ void Control::order(topology::Order order, Answered done) {
             why.empty() ? "this node does not belong to a cluster yet" : why.front()));
 }
 
+void Control::order_keys(const KeyOrder& order, KeysAnswered done) {
+  if (order.action == KeyOrder::Action::list)
+    return carry_out(order, keys_, members_, std::move(done));
+  // The operator hears of a change only when this node's keys are written.
+  carry_out(order, keys_, members_,
+            [this, then = std::move(done)](Result<KeyReport> report) mutable {
+              env_.files.wait([answer = std::move(then), told = std::move(report)](
+                                  const Result<void>&) mutable { answer(std::move(told)); });
+            });
+}
+
 void Control::flush(std::vector<BucketId> buckets, FlushOrders::Done done) {
   if (is_member()) return orders_.flushes().flush(std::move(buckets), std::move(done));
   done(fail(ErrorCode::unavailable, "this node is not a member of the cluster"));
@@ -415,14 +426,30 @@ void Control::advise(Autopilot::Advised done) {
             why.empty() ? "this node does not belong to a cluster yet" : why.front()));
 }
 
-void Control::adopt(const std::shared_ptr<const Epoch>& epoch) {
+/// Stores an epoch, and then uses it. Until it is durable, the node acts as if it had not heard of
+/// it.
+void Control::adopt(const std::shared_ptr<const Epoch>& epoch, EpochLog::Adopted then) {
+  if (epochs_.is_storing()) {
+    return env_.files.wait(
+        [this, epoch, done = std::move(then)](const Result<void>& waited) mutable {
+          waited ? learn(epoch, std::move(done)) : done();
+        });
+  }
   // Test suites flush before each test, which would fill the log.
   const bool is_news = view() == nullptr || !differs_only_by_flushes(*epochs_.newest(), *epoch);
-  if (auto kept = epochs_.add(epoch); !kept) {
-    env_.log.error("epochs", kept.error().message);
-    if (kept.error().code == ErrorCode::io) end_if_removed_by(*epoch);
-    return;
-  }
+  epochs_.add(epoch,
+              [this, epoch, is_news, done = std::move(then)](const Result<void>& kept) mutable {
+                if (kept) {
+                  on_adopted(is_news);
+                } else {
+                  env_.log.error("epochs", kept.error().message);
+                  if (kept.error().code == ErrorCode::io) end_if_removed_by(*epoch);
+                }
+                done();
+              });
+}
+
+void Control::on_adopted(bool is_news) {
   const auto& newest = *epochs_.newest();
   choose_times();
   voting_.on_epoch();
@@ -453,14 +480,15 @@ void Control::adopt(const std::shared_ptr<const Epoch>& epoch) {
   restore_.look();
 }
 
-/// A node whose disk has failed cannot adopt the epoch that removes it. It would take itself for a
-/// member for ever.
+/// A node whose disk has failed or hangs cannot adopt the epoch that removes it. It would take
+/// itself for a member for ever.
 void Control::end_if_removed_by(const Epoch& unstored) {
   const NodeId self = options_.identity.node;
   const bool stays = unstored.member(self) != nullptr && !transition::is_removed(unstored, self);
   if (stays || !is_member() || !env_.on_restored) return;
   const char* why =
-      "this node ends, because the cluster has removed it and its disk has failed; to use the "
+      "this node ends, because the cluster has removed it and its disk has failed or hangs; to use "
+      "the "
       "machine again, start it as a new node with an empty data directory on a sound disk";
   env_.log.error("node", why);
   env_.on_restored({.code = ErrorCode::unavailable, .message = why});
@@ -468,15 +496,16 @@ void Control::end_if_removed_by(const Epoch& unstored) {
 
 /// Adopts an epoch received from another node. The voters have already agreed on it, so no vote is
 /// needed.
-void Control::learn(const std::shared_ptr<const Epoch>& epoch) {
+void Control::learn(const std::shared_ptr<const Epoch>& epoch, EpochLog::Adopted then) {
   const auto& known = epochs_.newest();
   if (known == nullptr && epoch->member(options_.identity.node) == nullptr) {
-    return note_foreign(epoch);
+    note_foreign(epoch);
+    return then();
   }
   if (known != nullptr && epoch->number() == known->number() && epoch->hash() == known->hash()) {
-    return;
+    return then();
   }
-  adopt(epoch);
+  adopt(epoch, std::move(then));
 }
 
 void Control::note_foreign(const std::shared_ptr<const Epoch>& epoch) {

@@ -11,14 +11,13 @@
 
 #include "base/env/clock.h"
 #include "base/env/datagrams.h"
-#include "base/env/file.h"
 #include "base/env/posix/system.h"
 #include "base/env/timers.h"
 #include "base/env/transport.h"
-#include "base/env/worker.h"
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/random.h"
+#include "node/common/file_jobs.h"
 #include "node/common/identity.h"
 #include "node/common/ring_view.h"
 #include "node/common/shard_evidence.h"
@@ -68,7 +67,7 @@ class Control final : public TransportHandler, public DatagramHandler {
   struct Environment {
     const Clock& clock;
     Timers& timers;
-    FileSystem& files;
+    FileJobs files;
     Log& log;
     /// Measures how much data this node holds, and also the size of each partition if
     /// `with_partitions` is true. The callback runs on the control loop within a bounded time. If
@@ -83,9 +82,6 @@ class Control final : public TransportHandler, public DatagramHandler {
     /// copy or is in use by another process, or because it cannot store the epoch that removes it.
     /// The call may come from inside a member function of Control.
     std::function<void(const Error&)> on_restored = {};
-    /// A background thread for file writes that need not be durable immediately. If this is
-    /// nullptr, the control loop does these writes itself.
-    Worker* worker = nullptr;
     /// Called on every member for each new action of the autopilot, whichever node has taken it.
     std::function<void(const autopilot::Action&)> on_action = {};
     /// Called once if this empty node should recover as a member. The call may come from inside a
@@ -150,9 +146,7 @@ class Control final : public TransportHandler, public DatagramHandler {
   void flush(std::vector<BucketId> buckets, FlushOrders::Done done);
   /// Executes an operator's order that manages the gossip keys. The errors are listed in
   /// orders/key_orders.h.
-  void order_keys(const KeyOrder& order, KeysAnswered done) {
-    carry_out(order, keys_, members_, std::move(done));
-  }
+  void order_keys(const KeyOrder& order, KeysAnswered done);
 
   /// Asks all nodes, and says what the autopilot would do now. It changes nothing. Errors:
   /// unavailable if this node is no member.
@@ -246,6 +240,8 @@ class Control final : public TransportHandler, public DatagramHandler {
   [[nodiscard]] gossip::Counters gossip_counters() const { return gossip_.counters(); }
   [[nodiscard]] NodeNames names() const { return names_.all(); }
   [[nodiscard]] OpenOrders open_orders() const;
+  /// All that the control loop writes to the data directory goes through this object.
+  [[nodiscard]] FileJobs& files() { return env_.files; }
   [[nodiscard]] NodeSurvey& survey() { return survey_; }
   [[nodiscard]] ClockStatus clock_status() const { return views_.clock().status(); }
   /// Returns true once this node's clock has been compared with the clocks of other nodes, or if no
@@ -269,9 +265,10 @@ class Control final : public TransportHandler, public DatagramHandler {
   void on_interval();
   void on_gossip(const gossip::Event& event);
   void on_unheard(const Address& door, std::optional<Silence> why);
-  void adopt(const std::shared_ptr<const Epoch>& epoch);
+  void adopt(const std::shared_ptr<const Epoch>& epoch, EpochLog::Adopted then);
+  void on_adopted(bool is_news);
   void end_if_removed_by(const Epoch& unstored);
-  void learn(const std::shared_ptr<const Epoch>& epoch);
+  void learn(const std::shared_ptr<const Epoch>& epoch, EpochLog::Adopted then);
   void note_foreign(const std::shared_ptr<const Epoch>& epoch);
 
   Environment env_;

@@ -25,35 +25,30 @@ struct ControlRequests::Table {
   }
   static void gossip_keys(ControlRequests& self, const Frame& frame) {
     const Remote asker = self.transport_->remote(frame.connection);
-    self.answer(frame, self.parts_.keys.answer(asker, frame.body, frame.envelope()));
+    self.answer_when_stored(frame, self.parts_.keys.answer(asker, frame.body, frame.envelope()));
   }
   static void birth_info(ControlRequests& self, const Frame& frame) {
     self.answer(frame, self.parts_.founding.answer_info(frame.envelope()));
   }
   static void birth_accept(ControlRequests& self, const Frame& frame) {
-    self.answer(frame, self.parts_.founding.accept(frame.body, frame.envelope()));
+    self.parts_.founding.accept(frame.body, frame.envelope(), self.later_answer(frame));
   }
   static void epoch_fetch(ControlRequests& self, const Frame& frame) {
     self.answer(frame, self.parts_.fetcher.answer(frame.body, frame.envelope()));
   }
   static void epoch_push(ControlRequests& self, const Frame& frame) {
-    // The answer may follow after this function has returned, when the frame is gone.
-    const auto send = [&self, connection = frame.connection,
-                       header = frame.header](Result<Bytes> reply) {
-      self.answer({.connection = connection, .header = header, .body = {}}, std::move(reply));
-    };
-    self.parts_.pushes.answer(frame.body, frame.envelope(), send);
+    self.parts_.pushes.answer(frame.body, frame.envelope(), self.later_answer(frame));
   }
-  static void epoch_vote(ControlRequests& self, const Frame& frame) {
-    self.answer(frame, self.vote(frame));
-  }
+  static void epoch_vote(ControlRequests& self, const Frame& frame) { self.vote(frame); }
   static void change_evidence(ControlRequests& self, const Frame& frame) {
     self.answer(frame, self.parts_.changes.answer(frame.body, frame.envelope()));
   }
   static void life_mark(ControlRequests& self, const Frame& frame) {
-    self.answer(frame, self.take_mark(frame));
+    self.answer_when_stored(frame, self.take_mark(frame));
   }
-  static void node_facts(ControlRequests& self, const Frame& frame) { self.answer_facts(frame); }
+  static void node_facts(ControlRequests& self, const Frame& frame) {
+    self.parts_.survey.answer(frame.body, frame.envelope(), self.later_answer(frame));
+  }
 
   static constexpr std::array rows = {
       Row{wire::Kind::push_pull, push_pull},
@@ -95,34 +90,40 @@ void ControlRequests::answer(const Frame& request, Result<Bytes> answer) {
   (void)transport_->send(request.connection, *std::move(answer));
 }
 
-void ControlRequests::answer_facts(const Frame& request) {
-  // The callback may run after this function has returned, so it must not use `request`.
-  parts_.survey.answer(request.body, request.envelope(),
-                       [this, connection = request.connection](Bytes frame) {
-                         (void)transport_->send(connection, std::move(frame));
-                       });
+std::function<void(Result<Bytes>)> ControlRequests::later_answer(const Frame& request) {
+  return [this, connection = request.connection, header = request.header](Result<Bytes> reply) {
+    answer({.connection = connection, .header = header, .body = {}}, std::move(reply));
+  };
 }
 
-Result<Bytes> ControlRequests::vote(const Frame& request) {
+/// Other nodes also have the keys and marks, so the answer is sent even if the write fails.
+void ControlRequests::answer_when_stored(const Frame& request, Result<Bytes> answer) {
+  parts_.files.wait([send = later_answer(request), reply = std::move(answer)](
+                        const Result<void>&) mutable { send(std::move(reply)); });
+}
+
+void ControlRequests::vote(const Frame& request) {
   // If this node's disk was restored from an old snapshot, the node may have forgotten Paxos
   // promises that it made as a voter. So it does not vote until it has checked for such a restore.
   if (!parts_.restore.is_compared()) {
-    return fail(ErrorCode::unavailable, "this node is still starting; try again later");
+    return answer(request,
+                  fail(ErrorCode::unavailable, "this node is still starting; try again later"));
   }
-  Result<paxos::Vote> vote = paxos::Vote{};
+  auto voted = [this, send = later_answer(request),
+                envelope = request.envelope()](const Result<paxos::Vote>& cast) {
+    parts_.decisions.finish_later();
+    parts_.restore.tell_keepers();
+    if (!cast) return send(std::unexpected(cast.error()));
+    send(encode_vote(*cast, envelope));
+  };
   if (request.header.kind == wire::Kind::epoch_prepare) {
     const auto message = decode_prepare(request.body);
-    if (!message) return std::unexpected(message.error());
-    vote = parts_.voting.on_prepare(*message);
-  } else {
-    const auto message = decode_accept(request.body);
-    if (!message) return std::unexpected(message.error());
-    vote = parts_.voting.on_accept(*message);
+    if (!message) return answer(request, std::unexpected(message.error()));
+    return parts_.voting.on_prepare(*message, std::move(voted));
   }
-  parts_.decisions.finish_later();
-  parts_.restore.tell_keepers();
-  if (!vote) return std::unexpected(std::move(vote.error()));
-  return encode_vote(*vote, request.envelope());
+  const auto message = decode_accept(request.body);
+  if (!message) return answer(request, std::unexpected(message.error()));
+  parts_.voting.on_accept(*message, std::move(voted));
 }
 
 Result<Bytes> ControlRequests::take_mark(const Frame& request) {

@@ -1,9 +1,12 @@
 #pragma once
 
+#include <functional>
+
 #include "base/bytes.h"
 #include "base/env/transport.h"
 #include "base/error.h"
 #include "base/wire/codec.h"
+#include "node/common/file_jobs.h"
 #include "node/control/epochs/epoch_decisions.h"
 #include "node/control/epochs/epoch_fetcher.h"
 #include "node/control/epochs/epoch_log.h"
@@ -26,6 +29,7 @@ class ControlRequests {
  public:
   struct Parts {
     Calls& calls;
+    FileJobs& files;
     const EpochLog& epochs;
     GossipDriver& gossip;
     GossipKeys& keys;
@@ -58,8 +62,11 @@ class ControlRequests {
 
   /// Sends the answer, or the error, to the node that sent the request.
   void answer(const Frame& request, Result<Bytes> answer);
-  void answer_facts(const Frame& request);
-  [[nodiscard]] Result<Bytes> vote(const Frame& request);
+  /// Returns a function that does the same, and may be called when the frame is gone.
+  [[nodiscard]] std::function<void(Result<Bytes>)> later_answer(const Frame& request);
+  /// Sends the answer when the files that the request has changed are written.
+  void answer_when_stored(const Frame& request, Result<Bytes> answer);
+  void vote(const Frame& request);
   [[nodiscard]] Result<Bytes> take_mark(const Frame& request);
 
   Parts parts_;

@@ -7,7 +7,30 @@
 
 namespace coterie {
 
-void DiskWatch::tick(ShardIndex shard) {
+void DiskWatch::note_loop(ShardIndex shard, LoopState loop) {
+  Disk& disk = disks_[shard];
+  if (loop == LoopState::answers && std::exchange(disk.blocked_ticks, 0) >= stuck_after_ticks) {
+    log_.info("storage", "shard " + std::to_string(shard.value) + " runs again");
+  }
+  if (loop != LoopState::blocked || ++disk.blocked_ticks != stuck_after_ticks) return;
+  disk.is_hung = true;
+  log_.error("storage",
+             "shard " + std::to_string(shard.value) +
+                 " is stuck: the disk hangs, and a call of its file system has not returned for " +
+                 std::to_string(stuck_after_ticks) +
+                 " s; its connections are closed, and its copies count as away; thaw the file "
+                 "system or repair the mount, because a restart does not help");
+}
+
+bool DiskWatch::is_stuck(ShardIndex shard) const {
+  const auto found = disks_.find(shard);
+  return found != disks_.end() && found->second.blocked_ticks >= stuck_after_ticks;
+}
+
+void DiskWatch::tick(ShardIndex shard, LoopState loop) {
+  note_loop(shard, loop);
+  // A busy shard sends no reports, but that says nothing about its disk.
+  if (loop == LoopState::busy) return;
   Disk& disk = disks_[shard];
   if (disk.last.has_failed || ++disk.quiet_ticks < hung_after_ticks) return;
   if (std::exchange(disk.is_hung, true)) return;
@@ -30,6 +53,7 @@ DiskTrouble DiskWatch::trouble() const {
   DiskTrouble out;
   for (const auto& [shard, disk] : disks_) {
     const std::uint64_t bit = std::uint64_t{1} << shard.value;
+    if (disk.blocked_ticks >= stuck_after_ticks) out.stuck |= bit;
     if (disk.last.has_failed) {
       if (!is_planted("failed disk counts")) out.failed |= bit;
     } else if (disk.is_hung) {

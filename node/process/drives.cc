@@ -268,10 +268,11 @@ Result<Drives> Drives::open(const Config& config, const Identity& identity, Log&
   auto places = on_drives::place_shards(config, identity);
   if (!places) return std::unexpected(std::move(places).error());
   Drives out;
-  out.home_ = config.node.data_directory;
+  out.disk_with(config.node.data_directory).home = config.node.data_directory;
   out.places_ = *std::move(places);
-  out.unused_ = unused_shards(config, identity);
-  warn_of_unused_shards(out.unused_, log);
+  const auto unused = unused_shards(config, identity);
+  warn_of_unused_shards(unused, log);
+  for (const auto& folder : unused) out.disk_with(folder).unused.push_back(folder);
   std::set<std::filesystem::path> locked;
   for (const ShardPlace& place : out.places_) {
     const auto folder = place.folder.parent_path();
@@ -292,39 +293,55 @@ Result<Drives> Drives::open(const Config& config, const Identity& identity, Log&
              device(other) == device(place);
     };
     place.sharers = static_cast<std::uint16_t>(std::ranges::count_if(out.places_, shares_disk));
+    out.disk_with(on_drives::disk_of(place)).places.push_back(place);
   }
   return out;
 }
 
-std::filesystem::space_info Drives::space() const {
-  std::optional<std::filesystem::space_info> least;
-  for (const ShardPlace& place : places_) {
-    std::error_code unknown;
-    auto space = std::filesystem::space(on_drives::disk_of(place), unknown);
+Drives::Disk& Drives::disk_with(const std::filesystem::path& folder) {
+  const auto device = on_drives::device_of(folder);
+  const auto found = std::ranges::find(disks_, device, &Disk::device);
+  return found != disks_.end() ? *found : disks_.emplace_back(Disk{.device = device});
+}
+
+Drives::Figures Drives::measure(std::size_t disk) const {
+  const Disk& which = disks_[disk];
+  Figures out;
+  std::error_code unknown;
+  for (const ShardPlace& place : which.places) {
+    auto room = std::filesystem::space(on_drives::disk_of(place), unknown);
     if (unknown) continue;
-    for (auto* bytes : {&space.capacity, &space.free, &space.available}) {
+    for (auto* bytes : {&room.capacity, &room.free, &room.available}) {
       *bytes = *bytes / place.sharers * places_.size();
     }
-    if (!least || space.available < least->available) least = space;
+    if (!out.of_shards || room.available < out.of_shards->available) out.of_shards = room;
+  }
+  if (!which.home.empty()) {
+    const auto room = std::filesystem::space(which.home, unknown);
+    if (!unknown) out.of_home = room;
+  }
+  for (const std::filesystem::path& folder : which.unused) {
+    const bool is_of_other = on_drives::is_of_other_node(folder);
+    if (is_of_other ? on_drives::is_abandoned(folder) : on_drives::device_of(folder).has_value()) {
+      out.unused_folders.push_back(folder.string());
+    }
+  }
+  return out;
+}
+
+std::filesystem::space_info Drives::space(std::span<const Figures> disks) {
+  std::optional<std::filesystem::space_info> least;
+  std::optional<std::filesystem::space_info> home;
+  for (const Figures& disk : disks) {
+    if (disk.of_home) home = disk.of_home;
+    if (disk.of_shards && (!least || disk.of_shards->available < least->available))
+      least = disk.of_shards;
   }
   // The data directory's disk has only small files, so it matters only when it is nearly full.
   constexpr std::uintmax_t nearly_full_bytes = 64U << 20;
-  std::error_code unknown;
-  const auto home = std::filesystem::space(home_, unknown);
-  if (!unknown && least && home.available < std::min(least->available, nearly_full_bytes))
-    return home;
+  if (home && least && home->available < std::min(least->available, nearly_full_bytes))
+    return *home;
   return least.value_or(std::filesystem::space_info{});
-}
-
-std::vector<std::string> Drives::unused_folders() const {
-  std::vector<std::string> out;
-  for (const std::filesystem::path& folder : unused_) {
-    const bool is_of_other = on_drives::is_of_other_node(folder);
-    if (is_of_other ? on_drives::is_abandoned(folder) : on_drives::device_of(folder).has_value()) {
-      out.push_back(folder.string());
-    }
-  }
-  return out;
 }
 
 std::vector<ShardPlace> given_up_shards(const Config& config, const Identity& identity) {

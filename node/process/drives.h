@@ -2,9 +2,12 @@
 
 #include <sys/types.h>
 
+#include <cstddef>
 #include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -53,17 +56,36 @@ class Drives {
                                            Log& log);
 
   [[nodiscard]] const ShardPlace& place(ShardIndex shard) const { return places_[shard.value]; }
+
+  /// What one file system has.
+  struct Figures {
+    /// The space of its fullest shard, times the number of the node's shards.
+    std::optional<std::filesystem::space_info> of_shards = {};
+    std::optional<std::filesystem::space_info> of_home = {};  ///< set if it has the data directory
+    /// The folders of old shards that the node does not use, unless they have been deleted.
+    std::vector<std::string> unused_folders = {};
+  };
+  /// Returns the number of file systems that the node has folders on.
+  [[nodiscard]] std::size_t disks() const { return disks_.size(); }
+  /// Measures one of them. This blocks. Any thread may call it.
+  [[nodiscard]] Figures measure(std::size_t disk) const;
   /// Returns the disk space of the fullest shard, times the number of shards. All shards grow
   /// alike, so the fullest one limits the node. If the disk of the data directory is nearly full,
   /// returns its space instead.
-  [[nodiscard]] std::filesystem::space_info space() const;
-  /// Returns the folders of old shards that the node does not use, unless they have been deleted.
-  [[nodiscard]] std::vector<std::string> unused_folders() const;
+  [[nodiscard]] static std::filesystem::space_info space(std::span<const Figures> disks);
 
  private:
-  std::filesystem::path home_;  // the data directory
+  struct Disk {
+    std::optional<dev_t> device = {};
+    std::filesystem::path home = {};  // the data directory, if it lies here
+    std::vector<ShardPlace> places = {};
+    std::vector<std::filesystem::path> unused = {};
+  };
+
+  [[nodiscard]] Disk& disk_with(const std::filesystem::path& folder);
+
   std::vector<ShardPlace> places_;
-  std::vector<std::filesystem::path> unused_;
+  std::vector<Disk> disks_;
   std::vector<DirectoryLock> locks_;
 };
 

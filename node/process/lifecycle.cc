@@ -9,6 +9,8 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/limits.h"
+#include "base/planted.h"
+#include "node/common/file_jobs.h"
 #include "node/process/node_sizes.h"
 
 namespace coterie {
@@ -47,7 +49,7 @@ Lifecycle::Lifecycle(Parts parts, Control::Options options, Random random)
 Control::Environment Lifecycle::environment() {
   return {.clock = parts_.clock,
           .timers = parts_.timers,
-          .files = parts_.files,
+          .files = FileJobs(parts_.files, parts_.worker),
           .log = parts_.log,
           .sizes =
               [this](bool with_partitions, std::function<void(NodeSizes)> done) {
@@ -56,7 +58,6 @@ Control::Environment Lifecycle::environment() {
           .look_at_logs = [this] { look_at_logs(); },
           .on_compared = [this] { on_compared(); },
           .on_restored = [this](const Error& why) { on_restored(why); },
-          .worker = parts_.worker,
           .on_action = parts_.on_action,
           .on_comeback = [this](Comeback::Order order) { on_comeback(std::move(order)); },
           .epoch_in_use = std::bind_front(&Lifecycle::find_epoch_in_use, this)};
@@ -82,6 +83,8 @@ void Lifecycle::on_view(const std::shared_ptr<const RingView>& view) {
   review(*view);
   if (stage_ == Stage::none) return open_shards(*view->epoch);
   for_each_shard([&](ShardIndex shard) {
+    // A stuck shard gets the newest view when it runs again.
+    if (disks_.is_stuck(shard)) return;
     if (!post(shard, [view](Shard& running) { running.set_view(view); })) {
       parts_.log.warn("node",
                       "the queue of a shard is full, so it misses this change of the ring and gets "
@@ -211,10 +214,37 @@ void Lifecycle::look_at_logs() {
   look_at_unconfirmed();
 }
 
+void Lifecycle::check_loop(ShardIndex shard) {
+  const bool was_stuck = disks_.is_stuck(shard);
+  const LoopState loop = parts_.shards.poll(shard);
+  // A shard that is about to end is asked for no reports.
+  if ((is_stopping_ || is_retired_) && loop == LoopState::answers) return;
+  disks_.tick(shard, loop);
+  if (disks_.is_stuck(shard) == was_stuck) return;
+  parts_.shards.set_stuck(shard, !was_stuck);
+  if (was_stuck) on_view(control_.view());
+}
+
+/// A node that cannot store epochs cannot follow the ring, so all its copies count as away.
+void Lifecycle::announce_disks() {
+  const bool hang = control_.files().is_hung();
+  if (std::exchange(do_files_hang_, hang) != hang) {
+    parts_.log.write(hang ? LogLevel::error : LogLevel::info, "storage",
+                     hang ? "the disk of the data directory hangs; the copies of this node count "
+                            "as away until it answers"
+                          : "the disk of the data directory answers again");
+  }
+  DiskTrouble trouble = disks_.trouble();
+  if (hang && !is_planted("hung disk counts")) {
+    for_each_shard([&](ShardIndex shard) { trouble.hung |= std::uint64_t{1} << shard.value; });
+  }
+  control_.note_disks(trouble);
+}
+
 void Lifecycle::check_disks() {
+  for_each_shard([this](ShardIndex shard) { check_loop(shard); });
   if (is_stopping_ || is_retired_) return;
   for_each_shard([this](ShardIndex shard) {
-    disks_.tick(shard);
     (void)parts_.shards.post(shard, [this, shard](ShardLifecycle& running) {
       // A store that has stopped only in order to be opened again has no failed disk. One that is
       // closed while the node runs stays closed.
@@ -222,11 +252,11 @@ void Lifecycle::check_disks() {
       (void)parts_.mailbox.post([this, shard, report = running.check_disk()] {
         if (is_stopping_) return;
         disks_.note(shard, report);
-        control_.note_disks(disks_.trouble());
+        announce_disks();
       });
     });
   });
-  control_.note_disks(disks_.trouble());
+  announce_disks();
 }
 
 /// A shard that has lost records must be opened again. Its copies, streams, hints and feeds look
@@ -339,9 +369,12 @@ void Lifecycle::collect_sizes(bool with_partitions, std::function<void(NodeSizes
       [this, done = std::move(done)](const std::vector<ShardSizes>& shards) {
         NodeSizes sizes = sum_of(shards);
         sizes.kept_writes = kept_writes(shards, disks_.trouble());
-        sizes.free_bytes =
-            parts_.disk_free ? parts_.disk_free() : parts_.files.free_bytes().value_or(0);
-        done(std::move(sizes));
+        auto finish = [done, whole = std::move(sizes)](std::uint64_t free_bytes) mutable {
+          whole.free_bytes = free_bytes;
+          done(std::move(whole));
+        };
+        if (parts_.disk_free) return parts_.disk_free(std::move(finish));
+        finish(parts_.files.free_bytes().value_or(0));
       });
 }
 
@@ -515,7 +548,7 @@ void Lifecycle::on_restored(const Error& why) {
 
 void Lifecycle::finish() {
   if (std::exchange(is_finished_, true)) return;
-  if (stage_ == Stage::none) return parts_.exit();
+  if (stage_ == Stage::none) return exit_when_stored();
   end_shards();
 }
 
@@ -524,8 +557,12 @@ void Lifecycle::end_shards() {
   parts_.shards.end([this] {
     stage_ = Stage::none;
     shards_opened_ = 0;
-    if (is_finished_) parts_.exit();
+    if (is_finished_) exit_when_stored();
   });
+}
+
+void Lifecycle::exit_when_stored() {
+  control_.files().wait([this](const Result<void>&) { parts_.exit(); });
 }
 
 }  // namespace coterie

@@ -44,8 +44,8 @@ class Lifecycle final : public Mesh {
     /// Runs tasks on the control loop.
     Mailbox& mailbox;
     FileSystem& files;
-    /// A background thread for writing files that need not be durable at once. If this is null, the
-    /// control loop writes these files itself.
+    /// The thread that uses `files` once the control loop runs. If this is null, the loop does so
+    /// itself.
     Worker* worker = nullptr;
     Log& log;
     ShardLoops& shards;
@@ -62,8 +62,9 @@ class Lifecycle final : public Mesh {
     /// Returns why the node is not ready although its shards serve, or an empty string. May be left
     /// empty.
     std::function<std::string()> obstacle = {};
-    /// Returns the free disk space of the shards. If this is empty, they share the disk of `files`.
-    std::function<std::uint64_t()> disk_free = {};
+    /// Passes the free disk space of the shards to its argument, within a bounded time. If this is
+    /// empty, the loop itself asks `files`.
+    std::function<void(std::function<void(std::uint64_t)>)> disk_free = {};
     /// See Control::Environment::on_action. May be left empty.
     std::function<void(const autopilot::Action&)> on_action = {};
     /// Gets each view of a member before the shards do. May be left empty.
@@ -108,7 +109,7 @@ class Lifecycle final : public Mesh {
   [[nodiscard]] Result<ShardIndex> admit(const wire::Hello& hello, wire::Role role) const;
 
   /// Runs a task on a shard's event loop. The task is dropped if the shard is not serving. Returns
-  /// false if the shard's mailbox is full or its loop has ended.
+  /// false if the shard's mailbox is full, or its loop is stuck or has ended.
   [[nodiscard]] bool post(ShardIndex shard, std::move_only_function<void(Shard&)> task);
   /// Calls `ask` for each shard, on that shard's loop. When all shards have answered, or the
   /// timeout `patience` has expired, calls `done` with the answers on the control loop. If no shard
@@ -140,6 +141,8 @@ class Lifecycle final : public Mesh {
   void restart();
   void on_comeback(Comeback::Order order);
   void check_disks();
+  void check_loop(ShardIndex shard);
+  void announce_disks();
   void look_at_copies();
   void note_copies(ShardIndex shard, WeakCopies copies);
   void look_at_links();
@@ -160,6 +163,7 @@ class Lifecycle final : public Mesh {
   void on_part_ended();
   void finish();
   void end_shards();
+  void exit_when_stored();
 
   bool pass_on(ShardIndex to, PassedRequest request) override;
   void answer(ShardIndex to, coordinator::ClientHandle client, service::Answer answer) override;
@@ -180,8 +184,9 @@ class Lifecycle final : public Mesh {
   std::map<ShardIndex, std::vector<SlowNode>> slow_;
   std::map<ShardIndex, Unconfirmed> unconfirmed_;
   DiskWatch disks_{parts_.log};
-  bool is_new_ = false;      // this node had no cluster at its start
-  bool is_retired_ = false;  // this node is not a member, or is being removed as dead
+  bool do_files_hang_ = false;  // those of the control loop
+  bool is_new_ = false;         // this node had no cluster at its start
+  bool is_retired_ = false;     // this node is not a member, or is being removed as dead
   bool is_stop_announced_ = false;
   bool wants_restart_ = false;
   bool is_stopping_ = false;

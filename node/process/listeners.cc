@@ -172,11 +172,11 @@ void Listeners::on_data_hello(GreetedSocket socket, wire::Role role) {
 /// milliseconds.
 void Listeners::look_at_descriptors() {
   const auto use = std::make_shared<DescriptorUse>();
-  parts_.worker.submit([use] { *use = descriptor_use(); },
-                       [this, use] {
-                         descriptors_in_use_ = *use;
-                         tell_of_descriptors();
-                       });
+  counter_.submit([use] { *use = descriptor_use(); },
+                  [this, use] {
+                    descriptors_in_use_ = *use;
+                    tell_of_descriptors();
+                  });
 }
 
 void Listeners::tell_of_descriptors() {

@@ -9,7 +9,7 @@
 #include "base/env/uv/uv_listener.h"
 #include "base/env/uv/uv_loop.h"
 #include "base/env/uv/uv_transport.h"
-#include "base/env/worker.h"
+#include "base/env/uv/uv_worker.h"
 #include "base/log.h"
 #include "node/config/config.h"
 #include "node/process/descriptor_watch.h"
@@ -26,7 +26,6 @@ class Listeners {
   /// The objects that Listeners uses. All of them must outlive the Listeners object.
   struct Parts {
     UvLoop& loop;
-    Worker& worker;
     Lifecycle& lifecycle;
     ShardThreads& shards;
     Log& log;
@@ -62,6 +61,7 @@ class Listeners {
   void tell_of_descriptors();
 
   Parts parts_;
+  UvWorker counter_{parts_.loop, "descriptors"};
   UvTransport gossip_transport_;
   std::unique_ptr<UvDatagrams> datagrams_;
   std::unique_ptr<UvListener> gossip_;

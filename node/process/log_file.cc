@@ -1,17 +1,19 @@
 #include "node/process/log_file.h"
 
+#include <cstdint>
+#include <filesystem>
+#include <mutex>
+#include <system_error>
 #include <utility>
 #include <variant>
-#include <vector>
 
 #include <nlohmann/json.hpp>
 
 // spdlog is slow to compile, so only this file includes it.
 #include <spdlog/pattern_formatter.h>
-#include <spdlog/sinks/basic_file_sink.h>
-#include <spdlog/sinks/dist_sink.h>
-#include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
+
+#include "base/env/posix/line_file.h"
 
 namespace coterie {
 namespace {
@@ -30,19 +32,9 @@ spdlog::level::level_enum level_of(LogLevel level) {
   return spdlog::level::err;
 }
 
-spdlog::sink_ptr open_sink(const std::string& file, LogFormat format) {
-  spdlog::sink_ptr sink;
-  if (file.empty()) {
-    sink = std::make_shared<spdlog::sinks::stderr_sink_mt>();
-  } else {
-    sink = std::make_shared<spdlog::sinks::basic_file_sink_mt>(file);
-  }
-  const char* pattern = format == LogFormat::json
-                            ? R"({"time":"%Y-%m-%dT%H:%M:%S.%eZ","level":"%l",%v})"
-                            : "%Y-%m-%dT%H:%M:%S.%eZ %-7l %v";
-  sink->set_formatter(
-      std::make_unique<spdlog::pattern_formatter>(pattern, spdlog::pattern_time_type::utc));
-  return sink;
+const char* pattern_of(LogFormat format) {
+  return format == LogFormat::json ? R"({"time":"%Y-%m-%dT%H:%M:%S.%eZ","level":"%l",%v})"
+                                   : "%Y-%m-%dT%H:%M:%S.%eZ %-7l %v";
 }
 
 /// Formats a log line as the fields of a JSON object, without the braces around them.
@@ -57,20 +49,33 @@ std::string json_members(std::string_view component, std::string_view line,
   return text.substr(1, text.size() - 2);
 }
 
-Error cannot_open(const spdlog::spdlog_ex& error) {
-  return {.code = ErrorCode::io, .message = "log.file: " + std::string(error.what())};
-}
-
 class SpdLog final : public RotatedLog {
  public:
-  SpdLog(spdlog::level::level_enum level, std::string file, LogFormat format)
-      : file_(std::move(file)),
+  SpdLog(spdlog::level::level_enum level, LogFormat format)
+      : level_(level),
         format_(format),
-        sinks_(
-            std::make_shared<spdlog::sinks::dist_sink_mt>(std::vector{open_sink(file_, format_)})),
-        logger_("coterie", sinks_) {
-    logger_.set_level(level);
-    logger_.flush_on(spdlog::level::debug);
+        formatter_(pattern_of(format), spdlog::pattern_time_type::utc) {}
+  /// The file's last callbacks still use this object.
+  ~SpdLog() override {
+    if (file_ != nullptr) file_->close();
+  }
+
+  Result<void> open(const std::string& path) {
+    std::error_code unknown;
+    std::filesystem::create_directories(std::filesystem::path(path).parent_path(), unknown);
+    auto file = LineFile::open(
+        {.path = path,
+         .on_dropped =
+             [this](std::uint64_t lines) {
+               error("node", std::to_string(lines) +
+                                 " lines of this log were dropped, because it took no writes; "
+                                 "check its disk, or the program that reads it");
+             },
+         .on_reopen_error =
+             [this](const Error& why) { error("node", "log.file: " + why.message); }});
+    if (!file) return fail(file.error().code, "log.file: " + file.error().message);
+    file_ = *std::move(file);
+    return {};
   }
 
   void write(LogLevel level, std::string_view component, std::string_view line) override {
@@ -79,40 +84,36 @@ class SpdLog final : public RotatedLog {
 
   void write_fields(LogLevel level, std::string_view component, std::string_view line,
                     std::span<const LogField> fields) override {
-    if (format_ == LogFormat::text) {
-      logger_.log(level_of(level), "{} {}", component, line);
-    } else if (logger_.should_log(level_of(level))) {
-      logger_.log(level_of(level), "{}", json_members(component, line, fields));
+    if (level_of(level) < level_) return;
+    const std::string text = format_ == LogFormat::text
+                                 ? std::string(component).append(" ").append(line)
+                                 : json_members(component, line, fields);
+    spdlog::memory_buf_t whole;
+    {
+      const std::scoped_lock lock(mutex_);
+      formatter_.format(spdlog::details::log_msg("coterie", level_of(level), text), whole);
     }
+    file_->append(std::string(whole.data(), whole.size()));
   }
 
-  Result<void> reopen() override {
-    if (file_.empty()) return {};
-    try {
-      sinks_->set_sinks({open_sink(file_, format_)});
-      return {};
-    } catch (const spdlog::spdlog_ex& error) {
-      return std::unexpected(cannot_open(error));
-    }
-  }
+  void reopen() override { file_->reopen(); }
 
  private:
-  std::string file_;
-  LogFormat format_;
-  std::shared_ptr<spdlog::sinks::dist_sink_mt> sinks_;
-  spdlog::logger logger_;
+  const spdlog::level::level_enum level_;
+  const LogFormat format_;
+  std::mutex mutex_;  // guards formatter_
+  spdlog::pattern_formatter formatter_;
+  std::unique_ptr<LineFile> file_;
 };
 
 }  // namespace
 
 Result<std::unique_ptr<RotatedLog>> make_log(const std::string& level, const std::string& file,
                                              LogFormat format) {
-  try {
-    return std::make_unique<SpdLog>(spdlog::level::from_str(level == "error" ? "err" : level), file,
-                                    format);
-  } catch (const spdlog::spdlog_ex& error) {
-    return std::unexpected(cannot_open(error));
-  }
+  auto log =
+      std::make_unique<SpdLog>(spdlog::level::from_str(level == "error" ? "err" : level), format);
+  if (auto opened = log->open(file); !opened) return std::unexpected(std::move(opened).error());
+  return log;
 }
 
 }  // namespace coterie

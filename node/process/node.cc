@@ -127,10 +127,9 @@ Node::Node(Control::Options options, const RecordRoles& roles, Ports ports, Log&
       tls_(std::move(tls)),
       started_(loop_.clock().now()),
       worker_(loop_, "control files"),
-      shards_(drives_, roles, std::move(ports), tls_at("peer", tls_), cut, log),
+      shards_(loop_, drives_, roles, std::move(ports), tls_at("peer", tls_), cut, log),
       lifecycle_(lifecycle_parts(), std::move(options), Random(random_bits())),
       listeners_({.loop = loop_,
-                  .worker = worker_,
                   .lifecycle = lifecycle_,
                   .shards = shards_,
                   .log = log_,
@@ -139,7 +138,7 @@ Node::Node(Control::Options options, const RecordRoles& roles, Ports ports, Log&
 
 /// The shards use the Lifecycle object, so they must be stopped before it is destroyed.
 Node::~Node() {
-  shards_.end([] {});
+  shards_.close();
 }
 
 Lifecycle::Parts Node::lifecycle_parts() {
@@ -156,7 +155,11 @@ Lifecycle::Parts Node::lifecycle_parts() {
       .look_at_machine = [this] { look_at_machine(); },
       .on_shards_opened = [this] { reseal_secret_files(*files_, config().storage.keys, log_); },
       .obstacle = [this] { return obstacle_ ? obstacle_() : ""; },
-      .disk_free = [this] { return drives_.space().available; },
+      .disk_free =
+          [this](std::function<void(std::uint64_t)> done) {
+            measurements_.refresh(
+                [this, then = std::move(done)] { then(measurements_.space().available); });
+          },
       .on_action =
           [this](const autopilot::Action& action) {
             if (note_action_) note_action_(action);
@@ -187,11 +190,12 @@ Result<void> Node::read_files_again() {
 
 void Node::watch_tls_files(std::function<void(const Result<void>&)> done) {
   if (tls_ == nullptr) return;
+  if (!tls_worker_) tls_worker_.emplace(loop_, "tls files");
   loop_.timers().start(limits::tls_look_interval, [this, tell = std::move(done)] {
     const auto look = [tls = tls_, &log = log_, tell] {
       if (const auto result = follow_node_tls(*tls, log)) tell(*result);
     };
-    worker_.submit(look, [this, tell] { watch_tls_files(tell); });
+    tls_worker_->submit(look, [this, tell] { watch_tls_files(tell); });
   });
 }
 
@@ -202,7 +206,13 @@ void Node::log_expiry_daily() {
 
 void Node::look_at_machine() {
   listeners_.look_at_descriptors();
-  if (lifecycle_.has_begun()) worker_.submit([&files = *files_] { keep_ballast(files); }, [] {});
+  FileJobs& jobs = lifecycle_.control().files();
+  if (!lifecycle_.has_begun() || !jobs.is_idle()) return;
+  const auto keep = [](FileSystem& files) {
+    keep_ballast(files);
+    return Result<void>();
+  };
+  jobs.run(keep, [](const Result<void>&) {});
 }
 
 bool Node::post_to(PartitionId partition, std::move_only_function<void(Shard&)> task) {
@@ -266,6 +276,11 @@ bool Node::advise(Autopilot::Advised done) {
 }
 
 void Node::collect_status(Duration patience, std::function<void(NodeStatus)> done) {
+  measurements_.refresh(
+      [this, timeout = patience, then = std::move(done)] { fill_status(timeout, then); });
+}
+
+void Node::fill_status(Duration timeout, std::function<void(NodeStatus)> done) {
   const Control& control = lifecycle_.control();
   const Control::Options& options = lifecycle_.options();
   const auto status = std::make_shared<NodeStatus>();
@@ -287,14 +302,14 @@ void Node::collect_status(Duration patience, std::function<void(NodeStatus)> don
   status->gossip = control.gossip_counters();
   status->clock = control.clock_status();
   status->local_health = control.gossip().local_health_multiplier();
-  status->resident_bytes = resident_bytes();
+  status->resident_bytes = measurements_.resident_bytes();
   status->descriptors = listeners_.descriptors();
-  const auto space = drives_.space();
+  const auto space = measurements_.space();
   status->disk_free_bytes = space.available;
   status->disk_total_bytes = space.capacity;
-  status->unused_folders = drives_.unused_folders();
+  status->unused_folders = measurements_.unused_folders();
   status->started = started_wall_;
-  status->process = activity::measure_process();
+  status->process = measurements_.process();
   if (const std::uint64_t stated = options.config.limits.memory_bytes; stated != 0) {
     status->process.memory_limit_bytes = std::min(status->process.memory_limit_bytes, stated);
   }
@@ -309,7 +324,7 @@ void Node::collect_status(Duration patience, std::function<void(NodeStatus)> don
     done(std::move(*status));
   };
   if (!lifecycle_.is_serving()) return finish({});
-  lifecycle_.ask_shards<ShardStatus>([](const Shard& shard) { return shard.status(); }, patience,
+  lifecycle_.ask_shards<ShardStatus>([](const Shard& shard) { return shard.status(); }, timeout,
                                      finish);
 }
 

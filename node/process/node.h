@@ -22,6 +22,7 @@
 #include "node/process/activity_survey.h"
 #include "node/process/lifecycle.h"
 #include "node/process/listeners.h"
+#include "node/process/measurements.h"
 #include "node/process/shard_threads.h"
 #include "node/service/activity/process_use.h"
 
@@ -67,7 +68,7 @@ struct NodeStatus {
   AccountStatus accounts = {};
   std::string obstacle = {};                          ///< see Node::delay_readiness_with()
   std::vector<autopilot::Hold> autopilot_holds = {};  ///< see Control::autopilot_holds()
-  std::vector<std::string> unused_folders = {};       ///< see Drives::unused_folders()
+  std::vector<std::string> unused_folders = {};       ///< see Drives::Figures
 };
 
 /// Returns the number of shards for open_identity(). `is_new` is true for an empty data directory.
@@ -136,8 +137,8 @@ class Node {
   /// on another thread. Call this before run().
   void watch_tls_files(std::function<void(const Result<void>&)> done);
 
-  /// Collects the node's status and passes it to `done` on the control loop within two seconds. The
-  /// status omits shards that have not answered by then. May be called from any thread. Returns
+  /// Collects the node's status and passes it to `done` on the control loop within three seconds.
+  /// The status omits shards that have not answered by then. May be called from any thread. Returns
   /// false if the node is too busy or stopping.
   bool ask_status(std::function<void(NodeStatus)> done);
   /// Sets the callback that builds this node's activity report. Call this before run().
@@ -160,6 +161,12 @@ class Node {
   /// are not running.
   bool post_to(PartitionId partition, std::move_only_function<void(Shard&)> task);
 
+  /// Runs `work` on the thread that writes the data directory's small files, after all earlier
+  /// writes. It runs even if that disk hangs for a while. Call this on the control loop.
+  void use_files(std::move_only_function<void()> work) {
+    worker_.submit(std::move(work), [] {});
+  }
+
   [[nodiscard]] NodeId id() const { return lifecycle_.options().identity.node; }
   [[nodiscard]] const Config& config() const { return lifecycle_.options().config; }
   /// Returns the node's TLS setup, or null if the node has no certificate.
@@ -172,6 +179,7 @@ class Node {
   [[nodiscard]] Lifecycle::Parts lifecycle_parts();
   void look_at_machine();
   void collect_status(Duration patience, std::function<void(NodeStatus)> done);
+  void fill_status(Duration timeout, std::function<void(NodeStatus)> done);
   void log_expiry_daily();
 
   Log& log_;
@@ -182,7 +190,9 @@ class Node {
   UvLoop loop_;
   Instant started_;
   WallTime started_wall_ = loop_.clock().wall_now();
-  UvWorker worker_;
+  UvWorker worker_;                     // for the data directory
+  std::optional<UvWorker> tls_worker_;  // for the certificates, which may lie on another disk
+  Measurements measurements_{loop_, drives_};
   ShardThreads shards_;
   Lifecycle lifecycle_;
   Listeners listeners_;

@@ -13,6 +13,7 @@
 #include "base/env/posix/memory_secret.h"
 #include "base/local_user.h"
 #include "base/secret_names.h"
+#include "base/wire/stretched.h"
 #include "node/common/account_modes.h"
 #include "node/common/secret_files.h"
 #include "node/config/first_start_rows.h"
@@ -20,6 +21,7 @@
 #include "node/ports/native/native_guard.h"
 #include "node/process/node.h"
 #include "node/process/private_files.h"
+#include "node/service/local_client_limits.h"
 #include "node/shard/shard.h"
 #include "ring/file_store.h"
 
@@ -34,6 +36,8 @@ constexpr std::uint8_t settings_format = 1;
 constexpr std::chrono::seconds modes_timeout{3};
 /// It waits this long for a member that is alive.
 constexpr std::chrono::seconds live_modes_timeout{15};
+/// The users go on being read if their file is not written within this time.
+constexpr std::chrono::seconds copy_timeout{10};
 
 /// Installs the access check of a shard, and keeps its client for the accounts.
 struct ShardAccounts final : ShardTask {
@@ -48,9 +52,8 @@ struct ShardAccounts final : ShardTask {
         .functions = parts.shard.options().coordinator.functions}));
   }
 
-  // Sends the requests that read and change user accounts in the system bucket. Only shard 0 sends
-  // such requests. The other shards need this object, too, because they may have to copy the
-  // answers.
+  // Sends the requests that read and change user accounts in the system bucket. A shard that sends
+  // none needs this object, too, because it may have to copy the answers.
   std::unique_ptr<service::LocalClient> requests;
 };
 
@@ -107,12 +110,27 @@ AccountsMode recall_mode(Config& config) {
 
 }  // namespace
 
+/// Another thread writes the file. Otherwise a disk that hangs would keep this node from learning
+/// that rights were revoked.
 Result<void> NodeUserStore::keep_copy(BytesView table) {
-  auto kept = replace_private_file(files_, users_file,
-                                   encrypt_secrets(node_.config().storage.keys, users_file, table));
-  // Remove the outdated file. Otherwise a restart would load it and restore revoked rights.
-  if (!kept) (void)files_.remove(users_file);
-  return kept;
+  const auto ends_within = [this](Duration time) {
+    return keeping_.wait_for(time) == std::future_status::ready;
+  };
+  const bool is_free = !keeping_.valid() || (copy_ != table && ends_within(Duration{0}));
+  if (is_free) {
+    copy_ = table;
+    keeping_ = std::async(
+        std::launch::async,
+        [&files = files_, bytes = encrypt_secrets(node_.config().storage.keys, users_file, table)] {
+          auto kept = replace_private_file(files, users_file, bytes);
+          // Remove the outdated file. Otherwise a restart would load it and restore revoked rights.
+          if (!kept) (void)files.remove(users_file);
+          return kept;
+        });
+  }
+  if (copy_ == table && ends_within(is_free ? Duration{stretched(copy_timeout)} : Duration{0}))
+    return keeping_.get();
+  return fail(ErrorCode::io, "the disk of the data directory does not answer");
 }
 
 Result<Bytes> NodeUserStore::apply(const wire::Batch& batch) {
@@ -135,22 +153,26 @@ Result<Bytes> NodeUserStore::send(const wire::Batch& batch) {
                                      .function = "batch",
                                      .arguments = wire::encode(batch),
                                      .only_reads = batch.only_reads()};
-  (void)node_.post_to(PartitionId{0}, [this, call = std::move(request),
-                                       waiting = std::move(promise)](const Shard& shard) mutable {
-    const Epoch& epoch = *shard.view().epoch;
-    replicas_ = epoch.replicas();
-    has_file_store_ = file_store_in(epoch).has_value();
-    note_members(shard.view());
-    const Bucket* bucket = epoch.bucket(system_bucket_name);
-    if (bucket == nullptr) return waiting.set_value(fail(ErrorCode::unknown_bucket, ""));
-    call.bucket = bucket->id;
-    requests_->apply(std::move(call), [told = std::move(waiting)](
-                                          const Result<wire::ApplyReply>& reply) mutable {
-      told.set_value(reply ? Result<Bytes>(reply->result) : std::unexpected(reply.error()));
-    });
-  });
-  return wait_for(std::move(answer),
-                  batch.only_reads() ? ErrorCode::unavailable : ErrorCode::unknown_outcome);
+  (void)node_.post_to(
+      PartitionId{route_},
+      [this, call = std::move(request), waiting = std::move(promise)](const Shard& shard) mutable {
+        const Epoch& epoch = *shard.view().epoch;
+        replicas_ = epoch.replicas();
+        has_file_store_ = file_store_in(epoch).has_value();
+        note_members(shard.view());
+        const Bucket* bucket = epoch.bucket(system_bucket_name);
+        if (bucket == nullptr) return waiting.set_value(fail(ErrorCode::unknown_bucket, ""));
+        call.bucket = bucket->id;
+        requests_.at(shard.options().shard.value)
+            ->apply(std::move(call), [told = std::move(waiting)](
+                                         const Result<wire::ApplyReply>& got) mutable {
+              told.set_value(got ? Result<Bytes>(got->result) : std::unexpected(got.error()));
+            });
+      });
+  auto reply = wait_for(std::move(answer),
+                        batch.only_reads() ? ErrorCode::unavailable : ErrorCode::unknown_outcome);
+  if (!reply && reply.error().code == ErrorCode::unavailable) ++route_;
+  return reply;
 }
 
 std::vector<UserStore::Member> NodeUserStore::members() const {
@@ -200,8 +222,12 @@ Result<Bytes> NodeUserStore::give_order(topology::Order order) {
 
 Result<Bytes> NodeUserStore::wait_for(std::future<Result<Bytes>> answer,
                                       ErrorCode otherwise) const {
-  while (answer.wait_for(std::chrono::milliseconds(20)) != std::future_status::ready) {
+  constexpr auto step = std::chrono::milliseconds(20);
+  // A shard that runs answers well within this time.
+  Duration left = 2 * stretched(limits::local_retry_time);
+  for (; answer.wait_for(step) != std::future_status::ready; left -= step) {
     if (is_interrupted_) return fail(otherwise, "the node is stopping");
+    if (left < step) return fail(otherwise, "this node has not answered its own request in time");
   }
   try {
     return answer.get();
@@ -274,7 +300,7 @@ Result<void> NodeAccounts::open(Node& node) {
                   config.redis.listen ? config.redis.databases : std::vector<std::string>());
   node.add_task([this](const ShardTask::Parts& parts) {
     auto task = std::make_unique<ShardAccounts>(accounts_, parts);
-    if (parts.shard.options().shard.value == 0) store_->attach(*task->requests);
+    store_->attach(parts.shard.options().shard, *task->requests);
     return task;
   });
   return {};
@@ -286,14 +312,20 @@ void NodeAccounts::start() {
   keeper_->start();
 }
 
-void NodeAccounts::stop() {
-  if (!keeper_) return;
+bool NodeAccounts::stop() {
+  if (!keeper_) {
+    if (!last_verdict_ || remember_required()) return true;
+    log_.error("accounts", "this node stops, because it would serve anybody");
+    return false;
+  }
   store_->interrupt();
   keeper_->stop();
   passwords_.stop();
-  if (!password_in_memory_.is_open()) return;
-  password_in_memory_ = FileDescriptor();
-  remove_private_file(*files_, local_password_file);
+  if (password_in_memory_.is_open()) {
+    password_in_memory_ = FileDescriptor();
+    remove_private_file(*files_, local_password_file);
+  }
+  return true;
 }
 
 ViewVerdict NodeAccounts::review(const RingView& view, Node& node) {
@@ -304,7 +336,10 @@ ViewVerdict NodeAccounts::review(const RingView& view, Node& node) {
     if (!others.may_open()) return ViewVerdict::serve;
     log_.warn("accounts",
               "no member has accounts.mode = \"required\", so this node serves anybody");
-    remove_private_file(*files_, accounts_required_file);
+    node.use_files([this] {
+      const std::scoped_lock lock(mark_mutex_);
+      remove_private_file(*files_, accounts_required_file);
+    });
     accounts_.set_mode(configured_);
     return ViewVerdict::serve;
   }
@@ -329,20 +364,16 @@ ViewVerdict NodeAccounts::begin_to_require(Node& node) {
   log_.warn("accounts",
             "the cluster requires accounts, so this node does, too; set accounts.mode = "
             "\"required\" in its configuration");
-  const bool is_stored = remember_required().has_value();
+  node.use_files([this] { (void)remember_required(); });
   accounts_.set_mode(AccountsMode::required);
   if (keeper_) return ViewVerdict::serve;
-  if (is_stored) {
-    log_.info("accounts", "this node starts again, to check log-ins");
-  } else {
-    log_.error("accounts", "this node stops, because it would serve anybody");
-    node.stop();
-  }
-  last_verdict_ = is_stored ? ViewVerdict::restart : ViewVerdict::wait;
+  log_.info("accounts", "this node starts again, to check log-ins");
+  last_verdict_ = ViewVerdict::restart;
   return *last_verdict_;
 }
 
 Result<void> NodeAccounts::remember_required() {
+  const std::scoped_lock lock(mark_mutex_);
   if (files_->open(accounts_required_file, FileSystem::Mode::read)) return {};
   auto marked = replace_private_file(*files_, accounts_required_file, "");
   if (!marked) {

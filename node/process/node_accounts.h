@@ -1,6 +1,8 @@
 #pragma once
 
+#include <array>
 #include <atomic>
+#include <cstdint>
 #include <future>
 #include <memory>
 #include <mutex>
@@ -10,6 +12,7 @@
 
 #include "base/env/posix/file_descriptor.h"
 #include "base/env/posix/posix_file.h"
+#include "base/limits.h"
 #include "node/accounts/accounts.h"
 #include "node/accounts/keeper.h"
 #include "node/common/account_status.h"
@@ -25,14 +28,17 @@ class Node;
 
 namespace coterie::accounts {
 
-/// The UserStore of a running node. It reaches the system bucket through shard 0.
+/// The UserStore of a running node. It reaches the system bucket through one shard, and takes the
+/// next one if that does not answer.
 class NodeUserStore final : public UserStore {
  public:
   NodeUserStore(Node& node, PosixFileSystem& files) : node_(node), files_(files) {}
 
-  /// Sets the object through which this store sends requests to the system bucket. Shard 0 calls
+  /// Sets the object through which this store sends requests to the system bucket. Each shard calls
   /// this before it starts serving requests.
-  void attach(service::LocalClient& requests) { requests_ = &requests; }
+  void attach(ShardIndex shard, service::LocalClient& requests) {
+    requests_.at(shard.value) = &requests;
+  }
   /// Makes the current and all future calls to apply() fail.
   void interrupt() { is_interrupted_ = true; }
 
@@ -56,8 +62,11 @@ class NodeUserStore final : public UserStore {
 
   Node& node_;
   PosixFileSystem& files_;
-  // Sends requests to the system bucket. Only the thread of shard 0 uses it.
-  service::LocalClient* requests_ = nullptr;
+  // Each entry is used only by the thread of its shard.
+  std::array<service::LocalClient*, limits::shards_most> requests_{};
+  std::uint32_t route_ = 0;            // chooses the shard
+  Bytes copy_;                         // the users that were last given to the disk
+  std::future<Result<void>> keeping_;  // valid until keep_copy() has returned the result
   std::atomic<std::uint32_t> replicas_ = 0;
   mutable std::mutex mutex_;  // guards members_
   std::vector<Member> members_;
@@ -78,7 +87,8 @@ class NodeAccounts {
   /// Starts the threads that check passwords and that read and change the users in the system
   /// bucket. Call start() right before Node::run(), and stop() right after it.
   void start();
-  void stop();
+  /// Returns false if the node must not start again, because it would serve anybody.
+  [[nodiscard]] bool stop();
 
   [[nodiscard]] Accounts& accounts() { return accounts_; }
   [[nodiscard]] bool has_had_users() const { return keeper_ && keeper_->has_had_users(); }
@@ -112,6 +122,7 @@ class NodeAccounts {
   std::string local_password_;
   FileDescriptor password_in_memory_;
   std::unique_ptr<PosixFileSystem> files_;
+  std::mutex mark_mutex_;  // guards the file that says that accounts are required
   std::optional<NodeUserStore> store_;
   std::optional<Keeper> keeper_;
 };

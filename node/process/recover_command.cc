@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/env/posix/posix_file.h"
+#include "node/common/file_jobs.h"
 #include "node/common/identity.h"
 #include "node/control/epochs/epoch_log.h"
 #include "node/control/epochs/founding.h"
@@ -176,7 +177,8 @@ Result<void> discard_data(FileSystem& files, const std::filesystem::path& direct
 }
 
 bool is_only_voter(NodeId node, FileSystem& files) {
-  EpochLog epochs(files);
+  FileJobs jobs(files);
+  EpochLog epochs(jobs);
   return epochs.open() && epochs.newest() != nullptr && epochs.newest()->voters().size() == 1 &&
          epochs.newest()->voters().front() == node;
 }

@@ -1,19 +1,21 @@
 #include "node/process/shard_thread.h"
 
-#include <chrono>
 #include <filesystem>
 #include <functional>
-#include <limits>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "base/env/posix/open_sockets.h"
 #include "base/env/posix/posix_file.h"
 #include "base/env/posix/system.h"
 #include "base/env/uv/uv_byte_streams.h"
 #include "base/env/uv/uv_transport.h"
 #include "base/env/uv/uv_worker.h"
 #include "base/limits.h"
+#include "base/limits/disk_limits.h"
+#include "node/process/free_space.h"
 #include "node/process/node_memory.h"
 #include "storage/engine/failed_disk.h"
 #include "storage/lmdb/lmdb_files.h"
@@ -23,18 +25,6 @@ namespace coterie {
 namespace {
 
 constexpr const char* table_folder = "lmdb";
-
-/// Returns a function that reports the free disk space in bytes. The store calls that function
-/// after every log write, so the result is cached and refreshed at most ten times a second.
-std::function<std::uint64_t()> disk_free(const FileSystem& files, const Clock& clock) {
-  return [&files, &clock, free = std::uint64_t{0}, until = Instant::min()]() mutable {
-    if (const Instant now = clock.now(); now >= until) {
-      free = files.free_bytes().value_or(std::numeric_limits<std::uint64_t>::max());
-      until = now + std::chrono::milliseconds(100);
-    }
-    return free;
-  };
-}
 
 Error too_many_connections() {
   return {.code = ErrorCode::overloaded,
@@ -82,6 +72,7 @@ struct ShardThread::Running {
   bool is_beyond_repair = false;            // the shard is being given up
   std::unique_ptr<FailedDisk> failed_disk;  // takes the place of `files` and `table`
   std::unique_ptr<PosixFileSystem> files;
+  std::unique_ptr<FreeSpace> space;
   std::unique_ptr<LmdbFiles> sorted_files;
   std::unique_ptr<RunTable> table;
   std::unique_ptr<UvWorker> commit;
@@ -129,10 +120,11 @@ Result<void> ShardThread::Running::open_files() {
   const auto disk = std::filesystem::space(place.folder, unknown);
   const std::uint64_t share =
       unknown || disk.capacity == 0 ? UINT64_MAX : disk.capacity / place.sharers;
+  space = std::make_unique<FreeSpace>(thread.loop_, *files);
   sorted_files = std::make_unique<LmdbFiles>(place.folder);
   RunTable::Options of_table{.directory = table_folder,
                              .filter_bytes = options.filter_bytes,
-                             .disk_free = disk_free(*files, clock),
+                             .disk_free = [this] { return space->bytes(); },
                              .has_other_copies = options.shard.has_other_copies};
   of_table.fit_to_disk(share);
   auto runs = RunTable::open(*files, *sorted_files, std::move(of_table));
@@ -172,6 +164,7 @@ Result<void> ShardThread::Running::open_store(FileSystem& on_files, Table& on_ta
   commit = std::make_unique<UvWorker>(loop, "commit " + name);
   checkpoint = std::make_unique<UvWorker>(loop, "checkpoint " + name);
   options.boot = boot_id();
+  options.store.idle_write = limits::idle_log_write;
   options.store.at_rest = give_back_idle_memory;
   add_memory_brake(shard, loop.clock(), thread.log_);
   auto opened = ShardLifecycle::open(
@@ -274,6 +267,7 @@ Transport& ShardThread::connect(Shard& shard) {
 
 void ShardThread::run(const ShardLoops::OnOpened& on_opened) {
   name_thread("shard " + std::to_string(options_.shard.shard.shard.value));
+  check_.attach();
   auto opened = open();
   if (!opened) {
     on_opened(std::unexpected(opened.error()));
@@ -289,6 +283,7 @@ void ShardThread::run(const ShardLoops::OnOpened& on_opened) {
 }
 
 bool ShardThread::post(std::move_only_function<void(ShardLifecycle&)> task) {
+  if (is_stuck_) return false;
   return loop_.mailbox().post([this, task = std::move(task)]() mutable {
     if (running_ == nullptr) return;
     // This comes first, because the task may ask whether the node must start again.
@@ -297,35 +292,49 @@ bool ShardThread::post(std::move_only_function<void(ShardLifecycle&)> task) {
   });
 }
 
-void ShardThread::adopt(GreetedSocket socket) {
-  const bool posted = loop_.mailbox().post([this, socket = std::move(socket)]() mutable {
-    if (running_ == nullptr || running_->transport == nullptr) return;
-    // Peers get twice the connection limit, so that clients cannot lock them out. A client cannot
-    // claim the peer role, which only the peer door accepts.
-    const bool is_peer = socket.theirs.view().role == wire::Role::peer;
-    if (running_->transport->connections() >= options_.connections * (is_peer ? 2 : 1)) {
-      return refuse(std::move(socket), too_many_connections());
-    }
-    const auto hello = running_->life->shard()->hello(options_.shard.shard.shard);
-    if (auto taken = running_->transport->adopt(std::move(socket), hello); !taken) {
-      log_.warn("shard", taken.error().message);
-    }
-  });
-  if (!posted)
-    log_.warn("shard", "a connection was closed, because the queue of the shard is full");
+void ShardThread::adopt(Arrival arrival) {
+  std::unique_lock lock(mutex_);
+  if (loop_.mailbox().post([this] { take_arrival(); }))
+    return arrivals_.push_back(std::move(arrival));
+  lock.unlock();
+  log_.warn("shard", "a connection was closed, because the queue of the shard is full");
 }
 
-void ShardThread::adopt(std::size_t port, GreetedSocket socket) {
-  const bool posted = post([this, port,
-                            socket = std::move(socket)](const ShardLifecycle& life) mutable {
-    if (life.shard() == nullptr) return;
-    if (running_->streams->connections() >= options_.connections) {
-      return close_with(std::move(socket), options_.ports[port].refusal(too_many_connections()));
-    }
-    running_->streams->adopt(std::move(socket), life.shard()->server(port));
-  });
-  if (!posted)
-    log_.warn("shard", "a connection was closed, because the queue of the shard is full");
+std::deque<ShardThread::Arrival> ShardThread::mark_stuck() {
+  is_stuck_ = true;
+  loop_.sockets().reset_all();
+  const std::scoped_lock lock(mutex_);
+  return std::exchange(arrivals_, {});
+}
+
+void ShardThread::take_arrival() {
+  std::unique_lock lock(mutex_);
+  if (arrivals_.empty()) return;
+  Arrival arrival = std::move(arrivals_.front());
+  arrivals_.pop_front();
+  lock.unlock();
+  if (running_ == nullptr || running_->transport == nullptr) return;
+  if (!arrival.port) return take_native(std::move(arrival.socket));
+  if (running_->streams->connections() >= options_.connections) {
+    return close_with(std::move(arrival.socket),
+                      options_.ports[*arrival.port].refusal(too_many_connections()));
+  }
+  if (Shard* shard = running_->life->shard()) {
+    running_->streams->adopt(std::move(arrival.socket), shard->server(*arrival.port));
+  }
+}
+
+void ShardThread::take_native(GreetedSocket socket) {
+  // Peers get twice the connection limit, so that clients cannot lock them out. A client cannot
+  // claim the peer role, which only the peer door accepts.
+  const bool is_peer = socket.theirs.view().role == wire::Role::peer;
+  if (running_->transport->connections() >= options_.connections * (is_peer ? 2 : 1)) {
+    return refuse(std::move(socket), too_many_connections());
+  }
+  const auto hello = running_->life->shard()->hello(options_.shard.shard.shard);
+  if (auto taken = running_->transport->adopt(std::move(socket), hello); !taken) {
+    log_.warn("shard", taken.error().message);
+  }
 }
 
 void ShardThread::stop() {

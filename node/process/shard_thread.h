@@ -1,7 +1,11 @@
 #pragma once
 
+#include <atomic>
+#include <deque>
 #include <functional>
 #include <memory>
+#include <mutex>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
@@ -13,6 +17,7 @@
 #include "base/log.h"
 #include "node/common/port.h"
 #include "node/process/drives.h"
+#include "node/process/loop_check.h"
 #include "node/process/shard_loops.h"
 
 namespace coterie {
@@ -36,6 +41,13 @@ class ShardThread {
     std::size_t connections = limits::connections_a_shard;
   };
 
+  /// A new connection.
+  struct Arrival {
+    GreetedSocket socket;
+    /// An index into Options::ports, or nullopt for a client or node whose hello has been read.
+    std::optional<std::size_t> port = {};
+  };
+
   ShardThread(const RecordRoles& roles, Options options, Mesh& mesh, Log& log,
               ShardLoops::OnOpened opened);
   ~ShardThread();
@@ -43,14 +55,14 @@ class ShardThread {
   ShardThread& operator=(const ShardThread&) = delete;
 
   /// Runs a task on the shard's thread. The task is dropped if the shard's log is not open. Returns
-  /// false if the shard's mailbox is full or the thread has ended.
+  /// false if the shard's mailbox is full, or the thread is stuck or has ended.
   [[nodiscard]] bool post(std::move_only_function<void(ShardLifecycle&)> task);
-  /// Gives the shard a new connection. The client's or node's first message (the hello) has been
-  /// read already.
-  void adopt(GreetedSocket socket);
-  /// Gives the shard a new connection that arrived on an additional port, such as the Redis port.
-  /// `port` is an index into Options::ports.
-  void adopt(std::size_t port, GreetedSocket socket);
+  void adopt(Arrival arrival);
+  [[nodiscard]] LoopState poll() { return check_.poll(loop_.mailbox()); }
+  [[nodiscard]] bool is_stuck() const { return is_stuck_; }
+  /// Resets the shard's connections, and returns those that it has not taken over yet.
+  [[nodiscard]] std::deque<Arrival> mark_stuck();
+  void mark_running() { is_stuck_ = false; }
   /// Refuses new requests, closes the store and stops the thread. Does not wait for the thread to
   /// exit.
   void stop();
@@ -66,12 +78,18 @@ class ShardThread {
   void run(const ShardLoops::OnOpened& opened);
   [[nodiscard]] Result<std::unique_ptr<Running>> open();
   [[nodiscard]] Transport& connect(Shard& shard);
+  void take_arrival();
+  void take_native(GreetedSocket socket);
 
   const RecordRoles& roles_;
   Options options_;
   Mesh& mesh_;
   Log& log_;
   UvLoop loop_;
+  LoopCheck check_;
+  std::atomic<bool> is_stuck_ = false;
+  std::mutex mutex_;              // guards arrivals_
+  std::deque<Arrival> arrivals_;  // each has a task in the mailbox, which limits their number
   bool is_stopping_ = false;
   // The open shard with its files, workers and connections. Used only on the shard's thread.
   std::unique_ptr<Running> running_;

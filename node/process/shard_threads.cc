@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/env/uv/uv_byte_streams.h"
 #include "base/limits.h"
 #include "node/process/descriptor_watch.h"
 #include "node/process/node_memory.h"
@@ -33,10 +34,43 @@ bool ShardThreads::post(ShardIndex shard, std::move_only_function<void(ShardLife
   return threads_[shard.value]->post(std::move(task));
 }
 
+void ShardThreads::set_stuck(ShardIndex shard, bool is_stuck) {
+  ShardThread& thread = *threads_[shard.value];
+  if (!is_stuck) return thread.mark_running();
+  for (ShardThread::Arrival& arrival : thread.mark_stuck())
+    hand_over(shard.value, std::move(arrival));
+}
+
+void ShardThreads::hand_over(std::size_t first, ShardThread::Arrival arrival) {
+  // Any shard serves a client, but a node needs the shard that it has named.
+  const bool is_peer = !arrival.port && arrival.socket.theirs.view().role == wire::Role::peer;
+  for (std::size_t i = 0; i < (is_peer ? 1 : threads_.size()); ++i) {
+    ShardThread& thread = *threads_[(first + i) % threads_.size()];
+    if (!thread.is_stuck()) return thread.adopt(std::move(arrival));
+  }
+  const Error why{
+      .code = ErrorCode::unavailable,
+      .message = "a shard of this node is stuck, because its disk hangs; use another node"};
+  if (!arrival.port) return refuse(std::move(arrival.socket), why);
+  close_with(std::move(arrival.socket), ports_[*arrival.port].refusal(why));
+}
+
 void ShardThreads::end(std::function<void()> ended) {
   for (const auto& thread : threads_) thread->stop();
+  joiner_ = std::make_unique<UvWorker>(control_, "end shards");
+  joiner_->submit(
+      [this] {
+        for (const auto& thread : threads_) thread->join();
+      },
+      [this, then = std::move(ended)] {
+        threads_.clear();
+        then();
+      });
+}
+
+void ShardThreads::close() {
+  for (const auto& thread : threads_) thread->stop();
   join();
-  ended();
 }
 
 void ShardThreads::drop() {
@@ -47,6 +81,7 @@ void ShardThreads::drop() {
 /// Waits for all threads before it destroys the first shard, because a running shard may still send
 /// requests to any other one.
 void ShardThreads::join() {
+  joiner_.reset();
   for (const auto& thread : threads_) thread->join();
   threads_.clear();
 }

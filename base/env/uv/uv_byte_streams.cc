@@ -63,7 +63,8 @@ class UvByteStreams::Socket final : public uv::StreamEvents {
   [[nodiscard]] bool open(uv::Stream* stream, FileDescriptor socket) {
     stream_ = stream;
     descriptor_ = socket.get();
-    return stream_->open(std::move(socket)) == 0 && stream_->start_reading() == 0;
+    return stream_->open(std::move(socket), owner_.loop_.sockets()) == 0 &&
+           stream_->start_reading() == 0;
   }
   [[nodiscard]] bool is_open() const { return stream_ != nullptr; }
   [[nodiscard]] std::size_t queued_bytes() const { return queue_bytes_ + writing_bytes_; }

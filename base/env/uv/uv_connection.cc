@@ -118,7 +118,7 @@ Result<void> Connection::adopt(GreetedSocket socket, const wire::Hello& ours) {
   theirs_ = std::move(socket.theirs);
   hello_ = wire::encode(ours);
   stream_ = Stream::make(transport_.loop_.raw(), shared_from_this());
-  const int status = stream_->open(std::move(socket.socket));
+  const int status = stream_->open(std::move(socket.socket), transport_.loop_.sockets());
   if (status < 0) {
     close();
     return std::unexpected(

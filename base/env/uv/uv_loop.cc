@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "base/env/posix/open_sockets.h"
 #include "base/env/posix/system.h"
 #include "base/env/uv/uv_address.h"
 #include "base/env/uv/uv_waker.h"
@@ -333,6 +334,7 @@ class UvLoop::Impl {
   }
 
   SystemClock clock_;
+  OpenSockets sockets_;
   uv_loop_t loop_{};
   std::optional<UvWaker> waker_;
   uv_prepare_t prepare_{};
@@ -416,6 +418,9 @@ Mailbox& UvLoop::mailbox() {
 }
 std::shared_ptr<Mailbox> UvLoop::lasting_mailbox() {
   return impl_->lasting_mailbox_;
+}
+OpenSockets& UvLoop::sockets() {
+  return impl_->sockets_;
 }
 void UvLoop::run() {
   impl_->run();

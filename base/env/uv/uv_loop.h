@@ -16,9 +16,12 @@ struct uv_loop_s;
 
 namespace coterie {
 
+class OpenSockets;
+
 /// One libuv event loop: the real implementation of Clock, Timers and Mailbox. The thread that
-/// calls run() or turn() is the loop's thread. Other threads may only use stop(), mailbox().post()
-/// and clock(). Before the first turn, the thread that builds the loop may call everything.
+/// calls run() or turn() is the loop's thread. Other threads may only use stop(), mailbox().post(),
+/// sockets() and clock(). Before the first turn, the thread that builds the loop may call
+/// everything.
 ///
 /// Transports, listeners, workers and other users of the loop must be destroyed before it, on the
 /// loop's thread or after that thread has ended. While the loop serves, it blocks SIGPIPE on its
@@ -51,6 +54,9 @@ class UvLoop final {
   /// Returns a mailbox for threads that may outlive the loop. It passes tasks on to mailbox(), and
   /// refuses them once the loop is gone.
   [[nodiscard]] std::shared_ptr<Mailbox> lasting_mailbox();
+
+  /// Returns the connections that this loop has taken over from a listener.
+  [[nodiscard]] OpenSockets& sockets();
 
   /// Serves events until stop(). May be called only once.
   void run();

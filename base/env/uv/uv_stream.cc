@@ -83,10 +83,11 @@ int Stream::connect(const sockaddr* to) {
   return 0;
 }
 
-int Stream::open(FileDescriptor socket) {
+int Stream::open(FileDescriptor socket, OpenSockets& sockets) {
   const int status = uv_tcp_open(&tcp_, socket.get());
   if (status != 0) return status;
-  static_cast<void>(socket.release());
+  sockets.add(socket.release());
+  listed_in_ = &sockets;
   uv_tcp_nodelay(&tcp_, 1);
   uv_tcp_keepalive(&tcp_, 1, keep_alive_seconds);
   return 0;
@@ -194,6 +195,9 @@ void Stream::end_tls() {
 
 void Stream::close() {
   end_tls();
+  if (uv_os_fd_t socket = -1; listed_in_ != nullptr && uv_fileno(handle(&tcp_), &socket) == 0) {
+    listed_in_->remove(socket);
+  }
   events_.reset();
   uv::close(handle(&tcp_), [](uv_handle_t* closed) { delete &self(closed->data); });
 }

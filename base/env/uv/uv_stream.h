@@ -11,6 +11,7 @@
 
 #include "base/bytes.h"
 #include "base/env/posix/file_descriptor.h"
+#include "base/env/posix/open_sockets.h"
 #include "base/env/tls/tls_session.h"
 
 // A TCP socket on a libuv loop. Only the implementations of UvTransport and UvByteStreams use this
@@ -45,7 +46,8 @@ class Stream {
 
   /// connect(), open() and start_reading() return 0 or a negative libuv error code.
   [[nodiscard]] int connect(const sockaddr* to);
-  [[nodiscard]] int open(FileDescriptor socket);
+  /// Takes over an accepted socket, and lists it in `sockets` until close().
+  [[nodiscard]] int open(FileDescriptor socket, OpenSockets& sockets);
   [[nodiscard]] int start_reading();
   /// Stops reading from the socket. With TLS, on_read() may still report what was already received:
   /// the end of the input, or data that did not fit into read_space(). All data fits if that space
@@ -88,6 +90,7 @@ class Stream {
   uv_tcp_t tcp_{};
   uv_connect_t connect_{};
   uv_write_t write_{};
+  OpenSockets* listed_in_ = nullptr;
   std::shared_ptr<StreamEvents> events_;
   std::vector<Bytes> in_flight_;
   std::shared_ptr<TlsSession> tls_;

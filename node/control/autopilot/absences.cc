@@ -30,13 +30,13 @@ std::optional<RunId> run_with_bad_disk(const gossip::Member* known) {
 }  // namespace
 
 void Absences::open() {
-  const auto bytes = read_file(files_, stopped_path);
+  const auto bytes = read_file(files_.blocking(), stopped_path);
   if (bytes && !*bytes) return;
   const auto content = bytes ? stopped_file.unseal(**bytes) : std::unexpected(bytes.error());
   if (!content) {
     log_.warn("autopilot", content.error().message + "; the node makes a new one");
     // A file that could not be read may still be good at the next start.
-    if (bytes) (void)replace_file(files_, stopped_path, stopped_file.seal({}));
+    if (bytes) (void)replace_file(files_.blocking(), stopped_path, stopped_file.seal({}));
     return;
   }
   for (ByteReader reader(*content); reader.ok() && reader.left() > 0;) {
@@ -90,7 +90,7 @@ bool Absences::look_at(NodeId node, Instant now) {
 }
 
 void Absences::keep() {
-  if (goodbyes_ == stored_) return;
+  if (goodbyes_ == stored_ && !has_failed_) return;
   Bytes content;
   ByteWriter writer(content);
   for (const auto& [node, incarnation] : goodbyes_) {
@@ -98,7 +98,10 @@ void Absences::keep() {
     writer.u64(node.low);
     writer.u64(incarnation);
   }
-  if (replace_file(files_, stopped_path, stopped_file.seal(content))) stored_ = goodbyes_;
+  stored_ = goodbyes_;
+  has_failed_ = false;
+  files_.replace(stopped_path, stopped_file.seal(content),
+                 [this](const Result<void>& kept) { has_failed_ = has_failed_ || !kept; });
 }
 
 std::vector<wire::NodeAbsence> Absences::report(Instant now) const {

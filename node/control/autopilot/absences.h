@@ -5,11 +5,11 @@
 #include <optional>
 #include <vector>
 
-#include "base/env/file.h"
 #include "base/instant.h"
 #include "base/log.h"
 #include "base/wire/messages_changes.h"
 #include "gossip/gossip.h"
+#include "node/common/file_jobs.h"
 #include "ring/epoch.h"
 
 namespace coterie {
@@ -21,7 +21,7 @@ namespace coterie {
 /// then take a drained node for a dead one. So this class keeps the goodbyes in the file "stopped".
 class Absences {
  public:
-  Absences(FileSystem& files, Log& log, const gossip::Gossip& gossip)
+  Absences(FileJobs& files, Log& log, const gossip::Gossip& gossip)
       : files_(files), log_(log), gossip_(gossip) {}
 
   /// Loads the goodbyes. A file that cannot be read is logged, and counts as empty.
@@ -46,12 +46,13 @@ class Absences {
   };
   using Goodbyes = std::map<NodeId, std::uint64_t>;  // the incarnation of each goodbye
 
-  FileSystem& files_;
+  FileJobs& files_;
   Log& log_;
   const gossip::Gossip& gossip_;
   std::map<NodeId, Absence> absences_;  // the latest one of each member
   Goodbyes goodbyes_;
-  Goodbyes stored_;
+  Goodbyes stored_;  // what the file has after the last write, unless `has_failed_` is set
+  bool has_failed_ = false;
 };
 
 }  // namespace coterie

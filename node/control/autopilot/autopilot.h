@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "base/env/clock.h"
-#include "base/env/file.h"
 #include "base/log.h"
 #include "gossip/gossip.h"
+#include "node/common/file_jobs.h"
 #include "node/common/ring_view.h"
 #include "node/control/autopilot/absences.h"
 #include "node/control/autopilot/comeback.h"
@@ -30,7 +30,7 @@ class Autopilot {
  public:
   struct Seams {
     const Clock& clock;
-    FileSystem& files;
+    FileJobs& files;
     Log& log;
     const gossip::Gossip& gossip;
     const EpochLog& epochs;

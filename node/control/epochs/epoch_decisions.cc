@@ -51,10 +51,9 @@ void Proposal::begin_round() {
       on_promise(voter, ballot, std::move(vote));
     });
   }
-  // This node votes last, because voting is a blocking call. The requests to the other voters are
-  // then already in flight.
+  // This node votes last, because its vote may end the proposal at once.
   if (std::ranges::binary_search(proposer_.voters(), options_.self)) {
-    on_promise(options_.self, ballot, env_.voting.on_prepare(message));
+    env_.voting.on_prepare(message, own_vote(ballot, &Proposal::on_promise));
   }
 }
 
@@ -70,8 +69,16 @@ void Proposal::ask_acceptances(const paxos::Accept& message) {
     });
   }
   if (std::ranges::binary_search(proposer_.voters(), options_.self)) {
-    on_accepted(options_.self, ballot, env_.voting.on_accept(message));
+    env_.voting.on_accept(message, own_vote(ballot, &Proposal::on_accepted));
   }
+}
+
+Voting::Voted Proposal::own_vote(const paxos::Ballot& ballot, TakeVote take) {
+  return [weak = weak_from_this(), ballot, take](Result<paxos::Vote> vote) {
+    const auto alive = weak.lock();
+    if (alive == nullptr || alive->is_over()) return;
+    ((*alive).*take)(alive->options_.self, ballot, std::move(vote));
+  };
 }
 
 void Proposal::ask(NodeId voter, const Calls::MakeFrame& make,
@@ -234,11 +241,24 @@ void EpochDecisions::propose(std::shared_ptr<const Epoch> next, Decided done) {
   decide(std::move(next), std::move(done));
 }
 
+bool EpochDecisions::is_busy() const {
+  return proposal_ != nullptr &&
+         (!proposal_->is_over() || storing_ > seams_.members.epoch()->number());
+}
+
 void EpochDecisions::decide(std::shared_ptr<const Epoch> next, Decided done) {
   auto ended = [this, done = std::move(done)](Proposal::Outcome outcome) mutable {
-    if (outcome.decided != nullptr) seams_.learn(outcome.decided);
-    finish_later();
-    done(std::move(outcome.result));
+    const EpochNumber number =
+        outcome.decided != nullptr ? outcome.decided->number() : EpochNumber{};
+    auto answer = [this, number, then = std::move(done),
+                   result = std::move(outcome.result)]() mutable {
+      if (storing_ == number) storing_ = {};
+      finish_later();
+      then(std::move(result));
+    };
+    if (outcome.decided == nullptr) return answer();
+    storing_ = number;
+    seams_.learn(outcome.decided, std::move(answer));
   };
   proposal_ = std::make_shared<Proposal>(
       Proposal::Environment{

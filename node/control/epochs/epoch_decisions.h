@@ -12,6 +12,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/random.h"
+#include "node/control/epochs/epoch_log.h"
 #include "node/control/epochs/voting.h"
 #include "node/control/members/calls.h"
 #include "node/control/members/membership.h"
@@ -57,6 +58,8 @@ class Proposal : public std::enable_shared_from_this<Proposal> {
   [[nodiscard]] bool is_over() const { return !done_; }
 
  private:
+  using TakeVote = void (Proposal::*)(NodeId, const paxos::Ballot&, Result<paxos::Vote>);
+
   void begin_round();
   void ask_acceptances(const paxos::Accept& message);
   /// Records whether the voter answered. If the proposal fails, its error message lists the voters
@@ -64,6 +67,8 @@ class Proposal : public std::enable_shared_from_this<Proposal> {
   void note(NodeId voter, const Result<paxos::Vote>& vote);
   void on_promise(NodeId voter, const paxos::Ballot& ballot, Result<paxos::Vote> vote);
   void on_accepted(NodeId voter, const paxos::Ballot& ballot, Result<paxos::Vote> vote);
+  /// Returns a callback that passes this node's own vote to `take`, unless the proposal is over.
+  [[nodiscard]] Voting::Voted own_vote(const paxos::Ballot& ballot, TakeVote take);
   /// Sends the voter the frame that `make` creates, and passes the answer to `then`.
   void ask(NodeId voter, const Calls::MakeFrame& make,
            std::move_only_function<void(Result<paxos::Vote>)> then);
@@ -101,7 +106,7 @@ class EpochDecisions {
     const Membership& members;
     const RestoreCheck& restore;
     /// Called with each epoch that was decided.
-    std::function<void(const std::shared_ptr<const Epoch>&)> learn;
+    EpochLog::Adopt learn;
   };
   using Decided = std::move_only_function<void(Result<void>)>;
 
@@ -110,8 +115,9 @@ class EpochDecisions {
   /// Proposes `next` to the voters as the next epoch. Calls `done` once, with success if `next` was
   /// decided. Control::propose() lists the errors.
   void propose(std::shared_ptr<const Epoch> next, Decided done);
-  /// Returns true while this node is proposing an epoch. A second proposal would be refused.
-  [[nodiscard]] bool is_busy() const { return proposal_ != nullptr && !proposal_->is_over(); }
+  /// Returns true while this node is proposing an epoch, or stores the one that was decided. A
+  /// second proposal would be refused.
+  [[nodiscard]] bool is_busy() const;
   /// Call this after each vote. If this node has voted to accept an epoch and no decision follows
   /// within a timeout, the node proposes that epoch itself. The original proposer may have crashed,
   /// and its unfinished proposal could otherwise take effect much later, when nobody expects it.
@@ -125,6 +131,7 @@ class EpochDecisions {
   Random random_;
   // This node's latest proposal for an epoch; nullptr before the first one.
   std::shared_ptr<Proposal> proposal_;
+  EpochNumber storing_;  // the decided epoch that is being stored, or zero
   Alarm finish_alarm_{seams_.timers, [this] { finish(); }};
 };
 

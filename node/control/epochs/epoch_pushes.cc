@@ -54,12 +54,13 @@ void EpochPushes::answer(BytesView body, const wire::Envelope& envelope,
   if (known == nullptr || known->cluster() != epoch->cluster()) {
     return send(fail(ErrorCode::refused, "this node does not belong to that cluster"));
   }
-  if (epoch->number() > known->number()) {
-    seams_.learn(std::make_shared<const Epoch>(*std::move(epoch)));
-  }
-  seams_.epoch_in_use([envelope, reply = std::move(send)](EpochNumber in_use) {
-    reply(wire::encode(wire::EpochPushReply{.in_use = in_use}, envelope));
-  });
+  auto reply = [this, envelope, to = std::move(send)] {
+    seams_.epoch_in_use([envelope, to](EpochNumber in_use) {
+      to(wire::encode(wire::EpochPushReply{.in_use = in_use}, envelope));
+    });
+  };
+  if (epoch->number() <= known->number()) return reply();
+  seams_.learn(std::make_shared<const Epoch>(*std::move(epoch)), std::move(reply));
 }
 
 }  // namespace coterie

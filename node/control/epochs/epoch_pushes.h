@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/wire/codec.h"
+#include "node/control/epochs/epoch_log.h"
 #include "node/control/members/calls.h"
 #include "node/control/members/membership.h"
 #include "ring/epoch.h"
@@ -20,7 +21,7 @@ class EpochPushes {
     Calls& calls;
     const Membership& members;
     /// Called with each epoch that another node has pushed.
-    std::function<void(const std::shared_ptr<const Epoch>&)> learn;
+    EpochLog::Adopt learn;
     /// Passes the oldest epoch that a shard of this node uses to its argument, within a bounded
     /// time. The number is zero if a shard does not answer.
     std::function<void(std::function<void(EpochNumber)>)> epoch_in_use;

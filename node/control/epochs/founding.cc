@@ -25,14 +25,14 @@ constexpr unsigned listening_rounds_after_contact = 30;
 
 Result<void> Founding::open() {
   if (seams_.epochs.newest() != nullptr) {
-    auto mistake = read_file(seams_.files, mistake_path);
+    auto mistake = read_file(seams_.files.blocking(), mistake_path);
     if (!mistake) return std::unexpected(mistake.error());
     mistake_ = *std::move(mistake);
     return {};
   }
   // An operator has deleted the cluster that was founded by mistake, but perhaps not this file.
-  (void)seams_.files.remove(mistake_path);
-  const auto proposal = read_file(seams_.files, proposal_path);
+  (void)seams_.files.blocking().remove(mistake_path);
+  const auto proposal = read_file(seams_.files.blocking(), proposal_path);
   if (!proposal) return std::unexpected(proposal.error());
   if (!*proposal) return {};
   auto epoch = decode_epoch(**proposal);
@@ -81,9 +81,9 @@ void Founding::note_mistake(const Epoch& older) {
       mistake_path + "` in this node's data directory, and restart this node";
   seams_.log.error("birth", *mistake_);
   // Without the file, the node would serve again after each start, until it is told again.
-  if (auto kept = replace_file(seams_.files, mistake_path, *mistake_); !kept) {
-    seams_.log.error("birth", kept.error().message);
-  }
+  seams_.files.replace(mistake_path, *mistake_, [this](const Result<void>& kept) {
+    if (!kept) seams_.log.error("birth", kept.error().message);
+  });
   seams_.on_mistake();
 }
 
@@ -105,13 +105,17 @@ void Founding::ask_info(const Address& to) {
     birth_.on_info(to, reply ? wire::decode<wire::BirthInfoReply>(reply->body)
                              : std::unexpected(reply.error()));
     const auto proposal = birth_.take_proposal();
-    if (proposal == nullptr || is_held_) return;
-    if (auto kept = replace_file(seams_.files, proposal_path, encode_epoch(*proposal)); kept) {
+    // Only one proposal may ever be stored.
+    if (proposal == nullptr || is_held_ || is_keeping_proposal_) return;
+    is_keeping_proposal_ = true;
+    const auto then = [this, proposal](const Result<void>& kept) {
+      is_keeping_proposal_ = false;
+      if (!kept) return seams_.log.error("birth", kept.error().message);
       birth_.resume(proposal);
+      if (is_held_) return;
       for (const auto& question : birth_.questions()) ask(question);
-    } else {
-      seams_.log.error("birth", kept.error().message);
-    }
+    };
+    seams_.files.replace(proposal_path, encode_epoch(*proposal), then);
   });
 }
 
@@ -127,7 +131,8 @@ void Founding::ask_to_accept(const Address& to) {
     }
     birth_.on_accepted(to);
     const auto epoch = birth_.decided();
-    if (epoch != nullptr && seams_.epochs.newest() == nullptr && !is_held_) seams_.adopt(epoch);
+    if (epoch != nullptr && seams_.epochs.newest() == nullptr && !is_held_)
+      seams_.adopt(epoch, [] {});
   });
 }
 
@@ -135,47 +140,49 @@ Bytes Founding::answer_info(const wire::Envelope& envelope) const {
   return wire::encode(birth_.info(seams_.is_empty() && !is_held_), envelope);
 }
 
-Result<Bytes> Founding::accept(BytesView body, const wire::Envelope& envelope) {
+void Founding::accept(BytesView body, const wire::Envelope& envelope,
+                      std::function<void(Result<Bytes>)> send) {
   const auto message = wire::decode<wire::BirthAccept>(body);
-  if (!message) return std::unexpected(message.error());
-  auto epoch = decode_epoch(message->epoch);
-  if (!epoch) return std::unexpected(epoch.error());
-  const auto& known = seams_.epochs.newest();
-  if (known != nullptr && known->cluster() != epoch->cluster()) {
+  auto decoded = message ? decode_epoch(message->epoch) : std::unexpected(message.error());
+  if (!decoded) return send(std::unexpected(decoded.error()));
+  const auto epoch = std::make_shared<const Epoch>(*std::move(decoded));
+  if (auto fine = check_first(epoch); !fine) return send(std::unexpected(std::move(fine.error())));
+  if (seams_.epochs.newest() != nullptr || birth_.is_proposer()) {
+    return send(wire::encode(wire::EpochReply{}, envelope));
+  }
+  seams_.adopt(epoch, [this, epoch, envelope, reply = std::move(send)] {
+    const auto& known = seams_.epochs.newest();
+    if (known == nullptr || known->cluster() != epoch->cluster()) {
+      return reply(fail(ErrorCode::io, "this node cannot store the first epoch; its log says why"));
+    }
+    reply(wire::encode(wire::EpochReply{}, envelope));
+  });
+}
+
+Result<void> Founding::check_first(const std::shared_ptr<const Epoch>& epoch) {
+  if (const auto& known = seams_.epochs.newest()) {
+    if (known->cluster() == epoch->cluster()) return {};
     if (Birth::is_founded_within(*known, *epoch)) note_mistake(*epoch);
     return fail(ErrorCode::refused, "belongs to another cluster already");
   }
-  if (known == nullptr && epoch->member(birth_.self()) == nullptr && birth_.has_outgrown(*epoch)) {
-    seams_.on_foreign(std::make_shared<const Epoch>(*std::move(epoch)));
+  if (epoch->member(birth_.self()) == nullptr && birth_.has_outgrown(*epoch)) {
+    seams_.on_foreign(epoch);
     return fail(ErrorCode::refused, "the epoch does not contain this node");
   }
-  if (known == nullptr) {
-    if (auto taken = take_first(*std::move(epoch)); !taken) {
-      return std::unexpected(std::move(taken.error()));
-    }
-  }
-  return wire::encode(wire::EpochReply{}, envelope);
-}
-
-Result<void> Founding::take_first(Epoch epoch) {
   if (is_held_) return fail(ErrorCode::refused, "an older cluster has a member at its address");
   if (!seams_.is_empty()) {
     return fail(ErrorCode::refused,
                 "its data directory holds data but no epoch; restore epochs/ from a backup, or "
                 "empty the directory");
   }
-  if (auto admitted = birth_.admits(epoch); !admitted) return admitted;
+  if (auto admitted = birth_.admits(*epoch); !admitted) return admitted;
   if (birth_.is_proposer()) {
     // A node that proposes the first epoch also receives its own proposal. It agrees to that one,
     // but adopts the epoch only after all members have agreed. It refuses the proposals of other
     // nodes.
     const auto& own = birth_.proposal();
-    if (own != nullptr && own->cluster() == epoch.cluster()) return {};
+    if (own != nullptr && own->cluster() == epoch->cluster()) return {};
     return fail(ErrorCode::refused, "this node proposes another first epoch itself");
-  }
-  seams_.adopt(std::make_shared<const Epoch>(std::move(epoch)));
-  if (seams_.epochs.newest() == nullptr) {
-    return fail(ErrorCode::io, "this node cannot store the first epoch; its log says why");
   }
   return {};
 }

@@ -8,11 +8,11 @@
 
 #include "base/bytes.h"
 #include "base/env/alarm.h"
-#include "base/env/file.h"
 #include "base/env/timers.h"
 #include "base/error.h"
 #include "base/log.h"
 #include "base/wire/codec.h"
+#include "node/common/file_jobs.h"
 #include "node/control/epochs/birth.h"
 #include "node/control/epochs/epoch_log.h"
 #include "node/control/members/calls.h"
@@ -33,7 +33,7 @@ class Founding {
  public:
   struct Seams {
     Timers& timers;
-    FileSystem& files;
+    FileJobs& files;
     Log& log;
     Calls& calls;
     const EpochLog& epochs;
@@ -41,7 +41,7 @@ class Founding {
     /// Returns true if this node may become one of the first members of a new cluster.
     std::function<bool()> is_empty;
     /// Stores an epoch and makes it the newest one.
-    std::function<void(const std::shared_ptr<const Epoch>&)> adopt;
+    EpochLog::Adopt adopt;
     /// Called before each round of requests to the other initial members.
     std::function<void()> on_round;
     /// Called with an epoch without this node that was shown to it while it has no epoch.
@@ -73,9 +73,10 @@ class Founding {
   /// Answers a BirthInfo request. The proposer of the first epoch sends this request to learn this
   /// node's id, address and settings, and whether this node may become a member of a new cluster.
   [[nodiscard]] Bytes answer_info(const wire::Envelope& envelope) const;
-  /// Stores the first epoch that the proposing node has sent, and returns the acknowledgement. The
+  /// Stores the first epoch that the proposing node has sent, and sends the acknowledgement. The
   /// epoch of another cluster is refused, but this node takes note of it.
-  [[nodiscard]] Result<Bytes> accept(BytesView body, const wire::Envelope& envelope);
+  void accept(BytesView body, const wire::Envelope& envelope,
+              std::function<void(Result<Bytes>)> send);
 
  private:
   [[nodiscard]] bool is_listening() const;
@@ -83,7 +84,7 @@ class Founding {
   void ask(const Birth::Question& question);
   void ask_info(const Address& to);
   void ask_to_accept(const Address& to);
-  [[nodiscard]] Result<void> take_first(Epoch epoch);
+  [[nodiscard]] Result<void> check_first(const std::shared_ptr<const Epoch>& epoch);
 
   Seams seams_;
   Birth birth_;
@@ -94,6 +95,7 @@ class Founding {
   unsigned rounds_ = 0;
   bool has_contact_ = false;
   bool is_held_ = false;
+  bool is_keeping_proposal_ = false;
   std::optional<std::string> mistake_;
 };
 

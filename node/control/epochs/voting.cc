@@ -1,5 +1,6 @@
 #include "node/control/epochs/voting.h"
 
+#include <memory>
 #include <utility>
 
 #include "node/common/identity.h"
@@ -13,7 +14,7 @@ constexpr const char* vote_path = "vote";
 }  // namespace
 
 Result<void> Voting::open() {
-  const auto bytes = read_file(files_, vote_path);
+  const auto bytes = read_file(files_.blocking(), vote_path);
   if (!bytes) return std::unexpected(bytes.error());
   if (*bytes) {
     auto state = paxos::decode_acceptor(**bytes);
@@ -38,16 +39,13 @@ void Voting::on_epoch() {
   }
   if (newest->number() <= acceptor_->newest()->number()) return;
   acceptor_.emplace(self_, newest, kept_);
-  if (!is_damaged_) return;
+  if (!is_damaged_ || is_keeping_) return;
   // The vote file is damaged, but its votes were for an epoch that has now been decided, so they no
   // longer matter. Replace the file, so that it is intact at the next restart.
-  const auto& fresh = acceptor_->state();
-  if (auto kept = replace_file(files_, vote_path, paxos::encode_acceptor(fresh)); !kept) {
-    log_.error("epochs", kept.error().message);
-    return;
-  }
-  kept_ = fresh;
-  is_damaged_ = false;
+  keep(acceptor_->state(), [this](const Result<void>& kept) {
+    if (!kept) return log_.error("epochs", kept.error().message);
+    is_damaged_ = false;
+  });
 }
 
 Result<void> Voting::may_vote() const {
@@ -73,31 +71,63 @@ Result<void> Voting::may_vote() const {
   return {};
 }
 
-Result<paxos::Vote> Voting::on_prepare(const paxos::Prepare& message) {
-  if (auto may = may_vote(); !may) return std::unexpected(std::move(may.error()));
-  return settle(acceptor_->on_prepare(message), message.slot.number);
+void Voting::on_prepare(const paxos::Prepare& message, Voted done) {
+  vote([message](paxos::Acceptor& acceptor) { return acceptor.on_prepare(message); },
+       message.slot.number, std::move(done));
 }
 
-Result<paxos::Vote> Voting::on_accept(const paxos::Accept& message) {
-  if (auto may = may_vote(); !may) return std::unexpected(std::move(may.error()));
-  return settle(acceptor_->on_accept(message), message.slot.number);
+void Voting::on_accept(const paxos::Accept& message, Voted done) {
+  vote([message](paxos::Acceptor& acceptor) { return acceptor.on_accept(message); },
+       message.slot.number, std::move(done));
 }
 
-Result<paxos::Vote> Voting::settle(Result<paxos::Acceptor::Answer> answer, EpochNumber slot) {
-  if (!answer) return std::unexpected(std::move(answer.error()));
-  if (answer->must_keep) {
-    const auto& state = acceptor_->state();
-    if (auto kept = replace_file(files_, vote_path, paxos::encode_acceptor(state)); !kept) {
-      acceptor_.emplace(self_, epochs_.newest(), kept_);
-      return std::unexpected(std::move(kept.error()));
-    }
-    kept_ = state;
+/// Votes are cast one at a time, so that each rests only on durable ones.
+void Voting::vote(Ask ask, EpochNumber slot, Voted done) {
+  if (is_keeping_) {
+    return files_.wait([this, again = std::move(ask), slot,
+                        then = std::move(done)](const Result<void>& waited) mutable {
+      if (!waited) return then(std::unexpected(waited.error()));
+      vote(std::move(again), slot, std::move(then));
+    });
   }
-  // If the proposer asks about an epoch number that is already decided, reply with that epoch.
-  if (answer->vote.verdict == paxos::Verdict::decided) {
-    if (const auto exact = epochs_.find(slot)) answer->vote.epoch = exact;
+  if (auto may = may_vote(); !may) return done(std::unexpected(std::move(may.error())));
+  paxos::Acceptor next = *acceptor_;
+  auto answer = ask(next);
+  if (!answer) return done(std::unexpected(std::move(answer.error())));
+  if (!answer->must_keep) {
+    acceptor_ = std::move(next);
+    return tell(std::move(answer->vote), slot, std::move(done));
   }
-  return std::move(answer->vote);
+  keep(next.state(),
+       [this, cast = std::move(answer->vote), then = std::move(done)](Result<void> kept) mutable {
+         // The node may have learned meanwhile that its data directory is an old copy.
+         if (kept) kept = may_vote();
+         if (!kept) return then(std::unexpected(std::move(kept.error())));
+         then(std::move(cast));
+       });
+}
+
+/// If the proposer asks about an epoch number that is already decided, the vote gets that epoch.
+void Voting::tell(paxos::Vote vote, EpochNumber slot, Voted done) const {
+  if (vote.verdict != paxos::Verdict::decided) return done(std::move(vote));
+  epochs_.find(slot, [cast = std::move(vote),
+                      then = std::move(done)](std::shared_ptr<const Epoch> exact) mutable {
+    if (exact != nullptr) cast.epoch = std::move(exact);
+    then(std::move(cast));
+  });
+}
+
+void Voting::keep(const paxos::AcceptorState& state, FileJobs::Done done) {
+  is_keeping_ = true;
+  files_.replace(vote_path, paxos::encode_acceptor(state),
+                 [this, state, then = std::move(done)](Result<void> kept) mutable {
+                   is_keeping_ = false;
+                   if (kept) {
+                     kept_ = state;
+                     acceptor_.emplace(self_, epochs_.newest(), kept_);
+                   }
+                   then(std::move(kept));
+                 });
 }
 
 }  // namespace coterie

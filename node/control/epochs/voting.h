@@ -1,10 +1,11 @@
 #pragma once
 
+#include <functional>
 #include <optional>
 
-#include "base/env/file.h"
 #include "base/error.h"
 #include "base/log.h"
+#include "node/common/file_jobs.h"
 #include "node/control/epochs/epoch_log.h"
 #include "ring/paxos/acceptor.h"
 
@@ -14,8 +15,11 @@ namespace coterie {
 /// directory before it is sent.
 class Voting {
  public:
+  /// Gets a vote once it is durable, during the call or later.
+  using Voted = std::move_only_function<void(Result<paxos::Vote>)>;
+
   /// `epochs` must be open and must outlive this object.
-  Voting(NodeId self, FileSystem& files, const EpochLog& epochs, Log& log)
+  Voting(NodeId self, FileJobs& files, const EpochLog& epochs, Log& log)
       : self_(self), files_(files), epochs_(epochs), log_(log) {}
 
   /// Loads the votes stored before the last restart. A damaged file is not an error, but the node
@@ -27,10 +31,10 @@ class Voting {
   void on_epoch();
 
   /// Answers a proposer that asks for this node's promise. Errors: unavailable (no epoch yet);
-  /// refused and invalid_argument as in paxos::Acceptor; io.
-  [[nodiscard]] Result<paxos::Vote> on_prepare(const paxos::Prepare& message);
+  /// refused and invalid_argument as in paxos::Acceptor; those of FileJobs::run().
+  void on_prepare(const paxos::Prepare& message, Voted done);
   /// Answers a proposer that asks this node to accept an epoch. Errors: those of on_prepare().
-  [[nodiscard]] Result<paxos::Vote> on_accept(const paxos::Accept& message);
+  void on_accept(const paxos::Accept& message, Voted done);
 
   /// Turns abstention on or off. A node abstains from voting while it may have forgotten its
   /// earlier votes.
@@ -47,17 +51,21 @@ class Voting {
   }
 
  private:
-  [[nodiscard]] Result<paxos::Vote> settle(Result<paxos::Acceptor::Answer> answer,
-                                           EpochNumber slot);
+  using Ask = std::function<Result<paxos::Acceptor::Answer>(paxos::Acceptor&)>;
+
+  void vote(Ask ask, EpochNumber slot, Voted done);
+  void tell(paxos::Vote vote, EpochNumber slot, Voted done) const;
+  void keep(const paxos::AcceptorState& state, FileJobs::Done done);
 
   NodeId self_;
-  FileSystem& files_;
+  FileJobs& files_;
   const EpochLog& epochs_;
   Log& log_;
   std::optional<paxos::Acceptor> acceptor_;  // decides how to vote; empty before the first epoch
   paxos::AcceptorState kept_;                // the votes as they are on disk
   bool is_damaged_ = false;                  // the stored votes could not be read
   bool abstains_ = false;
+  bool is_keeping_ = false;
 };
 
 }  // namespace coterie

@@ -35,7 +35,7 @@ std::vector<gossip::ClockReading> of_members(std::vector<gossip::ClockReading> r
 }  // namespace
 
 void ClockWatch::open() {
-  const auto stored = read_file(seams_.files, clock_path);
+  const auto stored = read_file(seams_.files.blocking(), clock_path);
   if (!stored || !*stored) return;
   const auto content = clock_file.unseal(**stored);
   if (!content) return;
@@ -82,13 +82,9 @@ void ClockWatch::keep(Instant now) {
                                                      std::chrono::milliseconds(1)));
   next_keep_ = Instant::max();
   // After an error, the older time in the file is still a lower bound.
-  auto write = [&files = seams_.files, bytes = clock_file.seal(content)] {
-    (void)replace_file(files, clock_path, bytes);
-  };
-  auto then = [this] { next_keep_ = seams_.clock.now() + clock_keep_interval; };
-  if (seams_.worker != nullptr) return seams_.worker->submit(std::move(write), then);
-  write();
-  then();
+  seams_.files.replace(clock_path, clock_file.seal(content), [this](const Result<void>&) {
+    next_keep_ = seams_.clock.now() + clock_keep_interval;
+  });
 }
 
 bool ClockWatch::is_settled() const {

@@ -5,9 +5,8 @@
 
 #include "base/clock_bounds.h"
 #include "base/env/clock.h"
-#include "base/env/file.h"
-#include "base/env/worker.h"
 #include "gossip/gossip.h"
+#include "node/common/file_jobs.h"
 #include "node/control/epochs/epoch_log.h"
 #include "node/control/members/cluster_clock.h"
 
@@ -19,8 +18,7 @@ class ClockWatch {
  public:
   struct Seams {
     const Clock& clock;
-    FileSystem& files;
-    Worker* worker = nullptr;  ///< writes the file; if null, the caller's thread does
+    FileJobs& files;
   };
   ClockWatch(const Seams& seams, const gossip::Gossip& gossip, const EpochLog& epochs)
       : seams_(seams), gossip_(gossip), epochs_(epochs) {}

@@ -19,7 +19,7 @@ GossipKeys::GossipKeys(Seams seams, std::optional<TlsMode> mode)
 
 void GossipKeys::open() {
   if (!mode_) return;
-  const auto stored = read_secrets(seams_.files, seams_.storage_keys, gossip_keys_file);
+  const auto stored = read_secrets(seams_.files.blocking(), seams_.storage_keys, gossip_keys_file);
   is_file_locked_ = !stored && stored.error().code == ErrorCode::invalid_argument;
   if (stored && !*stored) return;
   auto keys = stored ? gossip::KeySet::decode(**stored) : std::unexpected(stored.error());
@@ -47,11 +47,12 @@ void GossipKeys::store(gossip::KeySet keys) {
   }
   seams_.log.info("gossip", "the keys for packets are now " + names);
   if (is_file_locked_) return;
-  const Bytes stored = encrypt_secrets(seams_.storage_keys, gossip_keys_file, keys_.encode());
-  if (const auto kept = replace_file(seams_.files, gossip_keys_file, stored); !kept) {
+  Bytes stored = encrypt_secrets(seams_.storage_keys, gossip_keys_file, keys_.encode());
+  seams_.files.replace(gossip_keys_file, std::move(stored), [this](const Result<void>& kept) {
+    if (kept) return;
     seams_.log.warn("gossip", "cannot store the keys: " + kept.error().message +
                                   "; after a restart, this node gets them from the others");
-  }
+  });
 }
 
 std::uint32_t GossipKeys::add() {

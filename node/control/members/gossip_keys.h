@@ -8,7 +8,6 @@
 
 #include "base/address.h"
 #include "base/bytes.h"
-#include "base/env/file.h"
 #include "base/env/transport.h"
 #include "base/error.h"
 #include "base/ids.h"
@@ -17,6 +16,7 @@
 #include "base/wire/codec.h"
 #include "gossip/encryption/cipher.h"
 #include "gossip/encryption/key_set.h"
+#include "node/common/file_jobs.h"
 #include "node/common/secret_files.h"
 #include "node/control/members/calls.h"
 
@@ -28,7 +28,7 @@ namespace coterie {
 class GossipKeys {
  public:
   struct Seams {
-    FileSystem& files;
+    FileJobs& files;
     Log& log;
     Calls& calls;
     std::function<std::uint64_t()> secret_bits;

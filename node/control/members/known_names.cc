@@ -54,7 +54,7 @@ Result<NameById> load_names(FileSystem& files) {
 }
 
 void KnownNames::open() {
-  if (auto stored = load_names(seams_.files)) {
+  if (auto stored = load_names(seams_.files.blocking())) {
     names_ = *std::move(stored);
   } else {
     seams_.log.warn("names", stored.error().message + "; the node makes a new one");
@@ -154,19 +154,13 @@ void KnownNames::keep() {
   if (!is_stored_ || !has_changed_ || is_keeping_) return;
   has_changed_ = false;
   is_keeping_ = true;
-  const auto kept = std::make_shared<Result<void>>();
-  auto write = [&files = seams_.files, kept, bytes = names_file.seal(encode_names(names_))] {
-    *kept = replace_file(files, names_path, bytes);
-  };
-  auto then = [this, kept] {
+  const auto then = [this](const Result<void>& kept) {
     is_keeping_ = false;
-    if (*kept) return keep();
-    seams_.log.warn("names", kept->error().message);
+    if (kept) return keep();
+    seams_.log.warn("names", kept.error().message);
     has_changed_ = true;  // The next event tries again.
   };
-  if (seams_.worker != nullptr) return seams_.worker->submit(std::move(write), std::move(then));
-  write();
-  then();
+  seams_.files.replace(names_path, names_file.seal(encode_names(names_)), then);
 }
 
 }  // namespace coterie

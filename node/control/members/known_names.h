@@ -8,11 +8,11 @@
 
 #include "base/bytes.h"
 #include "base/env/file.h"
-#include "base/env/worker.h"
 #include "base/error.h"
 #include "base/ids.h"
 #include "base/log.h"
 #include "gossip/gossip.h"
+#include "node/common/file_jobs.h"
 #include "node/control/members/calls.h"
 #include "ring/epoch.h"
 #include "ring/node_names.h"
@@ -32,12 +32,10 @@ inline constexpr const char* names_path = "names";
 class KnownNames {
  public:
   struct Seams {
-    FileSystem& files;
+    FileJobs& files;
     Log& log;
     Calls& calls;
     const gossip::Gossip& gossip;
-    /// The thread that writes the file. If nullptr, the control loop writes it.
-    Worker* worker = nullptr;
   };
   /// `own_name` is empty if this node has no name.
   KnownNames(Seams seams, std::string own_name) : seams_(seams), own_name_(std::move(own_name)) {}

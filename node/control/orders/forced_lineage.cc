@@ -54,17 +54,23 @@ void ForcedLineage::begin(const topology::ForceLineage& order, Done done) const 
     return done(fail(ErrorCode::refused, what_may_be_lost(*base, order.lost)));
   }
   auto ended = std::make_shared<Done>(std::move(done));
-  seams_.survey.ask(seams_.members.addresses(), false,
-                    [this, lost = order.lost, base, ended](const FactsByAddress& facts) {
-                      (*ended)(finish(lost, base, facts));
-                    });
+  seams_.survey.ask(
+      seams_.members.addresses(), false,
+      [this, lost = order.lost, base, ended](const FactsByAddress& facts) {
+        const auto next = first_epoch(lost, base, facts);
+        if (!next) return (*ended)(std::unexpected(next.error()));
+        seams_.adopt(*next, [this, ended, forced = *next] {
+          if (seams_.members.epoch() == forced) return (*ended)({});
+          (*ended)(fail(ErrorCode::io, "this node cannot store the epoch; its log says why"));
+        });
+      });
 }
 
-/// Adopts the new lineage. Refuses if a node that the operator declared lost has answered, or if
-/// another node knows a later epoch.
-Result<void> ForcedLineage::finish(const std::vector<NodeId>& lost,
-                                   const std::shared_ptr<const Epoch>& base,
-                                   const FactsByAddress& facts) const {
+/// Makes the first epoch of the new lineage. Refuses if a node that the operator declared lost has
+/// answered, or if another node knows a later epoch.
+Result<std::shared_ptr<const Epoch>> ForcedLineage::first_epoch(
+    const std::vector<NodeId>& lost, const std::shared_ptr<const Epoch>& base,
+    const FactsByAddress& facts) const {
   std::vector<NodeId> alive = {seams_.members.self()};
   for (const auto& [address, answer] : facts) {
     if (!answer) continue;
@@ -82,20 +88,16 @@ Result<void> ForcedLineage::finish(const std::vector<NodeId>& lost,
                   who + " knows a later epoch than this node; run the command at that node");
     }
   }
-  if (seams_.members.epoch() != base) {
+  if (seams_.members.epoch() != base || seams_.epochs.is_storing()) {
     return fail(ErrorCode::refused,
                 "the ring has changed meanwhile; check its state and try again");
   }
   auto forced = force_lineage(*base, lost, alive);
   if (!forced) return std::unexpected(std::move(forced.error()));
-  const auto next = std::make_shared<const Epoch>(*std::move(forced));
+  auto next = std::make_shared<const Epoch>(*std::move(forced));
   seams_.log.warn("epochs", "an operator forced lineage " + std::to_string(next->number().lineage) +
                                 ", without " + std::to_string(lost.size()) + " lost nodes");
-  seams_.adopt(next);
-  if (seams_.members.epoch() != next) {
-    return fail(ErrorCode::io, "this node cannot store the epoch; its log says why");
-  }
-  return {};
+  return next;
 }
 
 }  // namespace coterie

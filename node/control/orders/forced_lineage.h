@@ -6,6 +6,7 @@
 
 #include "base/error.h"
 #include "base/log.h"
+#include "node/control/epochs/epoch_log.h"
 #include "node/control/members/membership.h"
 #include "node/control/orders/node_survey.h"
 #include "node/control/orders/topology.h"
@@ -20,10 +21,11 @@ class ForcedLineage {
  public:
   struct Seams {
     Log& log;
+    const EpochLog& epochs;
     const Membership& members;
     const NodeSurvey& survey;
     /// Stores an epoch and makes it the newest one.
-    std::function<void(const std::shared_ptr<const Epoch>&)> adopt;
+    EpochLog::Adopt adopt;
   };
   using Done = std::move_only_function<void(Result<void>)>;
 
@@ -34,9 +36,9 @@ class ForcedLineage {
   void begin(const topology::ForceLineage& order, Done done) const;
 
  private:
-  [[nodiscard]] Result<void> finish(const std::vector<NodeId>& lost,
-                                    const std::shared_ptr<const Epoch>& base,
-                                    const FactsByAddress& facts) const;
+  [[nodiscard]] Result<std::shared_ptr<const Epoch>> first_epoch(
+      const std::vector<NodeId>& lost, const std::shared_ptr<const Epoch>& base,
+      const FactsByAddress& facts) const;
 
   Seams seams_;
 };

@@ -34,7 +34,7 @@ class NodeSurvey {
  public:
   struct Seams {
     Calls& calls;
-    FileSystem& files;
+    FileSystem& files;  ///< used only without `sizes`, which a real node always has
     const EpochLog& epochs;
     const TcpProbes& questions;
     KnownNames& names;

@@ -178,6 +178,7 @@ Orders::Orders(const Seams& seams, Options options)
                      .view = seams.view},
                     std::move(options.cluster_name)),
       forced_lineage_({.log = seams.log,
+                       .epochs = seams.epochs,
                        .members = seams.members,
                        .survey = seams.survey,
                        .adopt = seams.adopt}),
@@ -187,9 +188,10 @@ Orders::Orders(const Seams& seams, Options options)
 void Orders::on_epoch() {
   if (epochs_.newest()->contents().has_large_changes) flushes_.on_epoch();
   const auto dropped = staging_.dropped().size();
-  if (auto kept = staging_.settle(*epochs_.newest(), epochs_.former()); !kept) {
+  staging_.settle(*epochs_.newest(), epochs_.former(), [this](const Result<void>& kept) {
+    if (kept) return;
     log_.error("changes", "the list of staged changes cannot be stored: " + kept.error().message);
-  }
+  });
   for (auto i = dropped; i < staging_.dropped().size(); ++i) {
     log_.warn("changes", "a staged change was dropped: " + staging_.dropped()[i]);
   }
@@ -231,16 +233,17 @@ void Orders::take(topology::Order order, Answered done) {
 
 void Orders::carry_out(const topology::Stage& order, Answered done) {
   stage_orders_.stage(order, [this, done = std::move(done)](Result<void> result) mutable {
-    answer_after(std::move(result), std::move(done));
+    answer_after_edit(std::move(result), std::move(done));
   });
 }
 
 void Orders::carry_out(const topology::Unstage& order, Answered done) {
-  answer_after(staging_.remove(order.node), std::move(done));
+  answer_after_edit(staging_.remove(order.node), std::move(done));
 }
 
 void Orders::carry_out(const topology::Clear& /*order*/, Answered done) {
-  answer_after(staging_.clear(), std::move(done));
+  staging_.clear();
+  answer_after_edit({}, std::move(done));
 }
 
 void Orders::carry_out(const topology::ForceLineage& order, Answered done) {
@@ -405,13 +408,14 @@ void Orders::carry_out(const topology::StageBalance& order, Answered done) {
     if (!is_tilted(epoch.members())) {
       return done(fail(ErrorCode::refused, "the ring is not balanced by load; nothing to reset"));
     }
-    return answer_after(staging_.add(epoch, epochs_.former(), plan::Balance{}), std::move(done));
+    return answer_after_edit(staging_.add(epoch, epochs_.former(), plan::Balance{}),
+                             std::move(done));
   }
   auto ended = std::make_shared<Answered>(std::move(done));
   survey_.ask(members_.addresses(), true, [this, ended](const FactsByAddress& answers) {
     auto balancing = stage_balance(answers);
     if (!balancing) return (*ended)(std::unexpected(std::move(balancing.error())));
-    answer_after({}, [ended, balancing = *std::move(balancing)](Result<Answer> answer) {
+    answer_after_edit({}, [ended, balancing = *std::move(balancing)](Result<Answer> answer) {
       if (answer) answer->balancing = balancing;
       (*ended)(std::move(answer));
     });
@@ -432,8 +436,8 @@ Result<autopilot::Balancing> Orders::stage_balance(const FactsByAddress& answers
   const auto earlier = std::erase_if(
       others, [](const auto& change) { return std::holds_alternative<plan::Balance>(change); });
   fine = plan::stage(epoch, epochs_.former(), others, plan::Balance{});
-  if (fine && earlier != 0) fine = staging_.clear();
   if (!fine) return std::unexpected(std::move(fine.error()));
+  if (earlier != 0) staging_.clear();
   auto out = autopilot::balance(epoch, planner_.facts_in(answers),
                                 requests_in(answers, epoch.partitions()), {});
   if (!out.change.moves.empty()) fine = staging_.add(epoch, epochs_.former(), out.change);
@@ -474,6 +478,14 @@ void Orders::carry_out(const topology::Commit& order, Answered done) {
                            });
                          });
     });
+  });
+}
+
+/// Answers when an edit of the staged changes is durable.
+void Orders::answer_after_edit(Result<void> edited, Answered done) {
+  if (!edited) return answer_after(std::move(edited), std::move(done));
+  staging_.when_stored([this, then = std::move(done)](Result<void> stored) mutable {
+    answer_after(std::move(stored), std::move(then));
   });
 }
 

@@ -7,10 +7,10 @@
 #include <string>
 
 #include "base/env/clock.h"
-#include "base/env/file.h"
 #include "base/env/timers.h"
 #include "base/error.h"
 #include "base/log.h"
+#include "node/common/file_jobs.h"
 #include "node/common/ring_view.h"
 #include "node/control/epochs/epoch_decisions.h"
 #include "node/control/epochs/epoch_log.h"
@@ -33,7 +33,7 @@ class Orders {
   struct Seams {
     const Clock& clock;
     Timers& timers;
-    FileSystem& files;
+    FileJobs& files;
     Log& log;
     const EpochLog& epochs;
     const Membership& members;
@@ -41,7 +41,7 @@ class Orders {
     const RunningChanges& changes;
     const NodeSurvey& survey;
     /// Stores an epoch and makes it the newest one.
-    std::function<void(const std::shared_ptr<const Epoch>&)> adopt;
+    EpochLog::Adopt adopt;
     /// Returns the current view, which says which copies do not count towards quorums.
     std::function<std::shared_ptr<const RingView>()> view;
     EpochPushes::Seams pushes;
@@ -95,6 +95,7 @@ class Orders {
   void carry_out(const Entry& order, Answered done);
   void propose_entry(EpochQueue::MakeEntry make, Answered done);
   [[nodiscard]] Result<autopilot::Balancing> stage_balance(const FactsByAddress& answers);
+  void answer_after_edit(Result<void> edited, Answered done);
   void answer_after(Result<void> result, Answered done);
 
   const Clock& clock_;

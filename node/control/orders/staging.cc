@@ -253,28 +253,39 @@ Result<Staging::Kept> Staging::decode(BytesView bytes) {
 }
 
 Result<void> Staging::open() {
-  const auto bytes = read_file(files_, staged_file);
+  const auto bytes = read_file(files_.blocking(), staged_file);
   if (!bytes) return std::unexpected(bytes.error());
   if (!*bytes) return {};
   auto kept = decode(**bytes);
-  if (kept) {
-    kept_ = *std::move(kept);
-    return {};
-  }
-  return keep({.staged = {}, .dropped = {kept.error().message + "; stage them again"}});
+  kept_ = stored_ =
+      kept ? *kept : Kept{.staged = {}, .dropped = {kept.error().message + "; stage them again"}};
+  return kept ? Result<void>() : replace_file(files_.blocking(), staged_file, encode(kept_));
 }
 
-Result<void> Staging::keep(Kept kept) {
-  if (kept == kept_) return {};
-  if (auto wrote = replace_file(files_, staged_file, encode(kept)); !wrote) return wrote;
+void Staging::keep(Kept kept) {
+  if (writing_ == 0) last_write_ = {};
+  if (kept == kept_) return;
   kept_ = std::move(kept);
-  return {};
+  ++writing_;
+  files_.replace(staged_file, encode(kept_), [this, written = kept_](Result<void> wrote) mutable {
+    if (wrote) stored_ = std::move(written);
+    if (--writing_ == 0 && !wrote) kept_ = stored_;
+    last_write_ = std::move(wrote);
+  });
+}
+
+void Staging::when_stored(FileJobs::Done done) {
+  if (writing_ == 0) return done(last_write_);
+  files_.wait([this, then = std::move(done)](const Result<void>& waited) mutable {
+    then(waited ? last_write_ : waited);
+  });
 }
 
 Result<void> Staging::add(const Epoch& base, std::span<const NodeId> former, StagedChange change) {
   Kept next = kept_;
   if (auto fine = plan::stage(base, former, next.staged, std::move(change)); !fine) return fine;
-  return keep(std::move(next));
+  keep(std::move(next));
+  return {};
 }
 
 Result<void> Staging::remove(NodeId node) {
@@ -285,14 +296,15 @@ Result<void> Staging::remove(NodeId node) {
   if (removed == 0) {
     return fail(ErrorCode::not_found, "nothing is staged at this node for node " + to_hex(node));
   }
-  return keep(std::move(next));
+  keep(std::move(next));
+  return {};
 }
 
-Result<void> Staging::clear() {
-  return keep({});
+void Staging::clear() {
+  keep({});
 }
 
-Result<void> Staging::settle(const Epoch& epoch, std::span<const NodeId> former) {
+void Staging::settle(const Epoch& epoch, std::span<const NodeId> former, FileJobs::Done done) {
   Kept next{.staged = {}, .dropped = kept_.dropped};
   for (const StagedChange& change : kept_.staged) {
     if (std::visit(IsDoneBy{epoch}, change)) continue;
@@ -304,9 +316,9 @@ Result<void> Staging::settle(const Epoch& epoch, std::span<const NodeId> former)
     next.dropped.erase(next.dropped.begin(),
                        next.dropped.end() - static_cast<std::ptrdiff_t>(limits::nodes));
   }
-  auto kept = keep(next);
-  kept_ = std::move(next);
-  return kept;
+  if (next != kept_) stored_ = next;
+  keep(std::move(next));
+  when_stored(std::move(done));
 }
 
 }  // namespace coterie

@@ -1,8 +1,5 @@
 #include "node/control/recovery/mark_keeper.h"
 
-#include <memory>
-#include <utility>
-
 #include "base/limits.h"
 #include "node/common/identity.h"
 
@@ -14,7 +11,7 @@ constexpr const char* marks_path = "marks";
 }  // namespace
 
 Result<void> MarkKeeper::open() {
-  const auto bytes = read_file(seams_.files, marks_path);
+  const auto bytes = read_file(seams_.files.blocking(), marks_path);
   if (!bytes) return std::unexpected(bytes.error());
   if (!*bytes) return {};
   const auto decoded = marks_.decode(**bytes);
@@ -28,35 +25,19 @@ std::optional<wire::LifeMark> MarkKeeper::take(const wire::LifeMark& told) {
   if (!seams_.takes_marks) return std::nullopt;
   const auto* known = told.is_recovering ? marks_.find(told.node) : &marks_.take(told);
   const auto out = known == nullptr ? std::nullopt : std::optional(*known);
-  if (marks_.has_weighty_change()) keep(true);
+  if (marks_.has_weighty_change()) keep();
   return out;
 }
 
 void MarkKeeper::on_interval() {
-  if (++intervals_ % limits::marks_kept_every == 0) keep(false);
+  if (++intervals_ % limits::marks_kept_every == 0) keep();
 }
 
-void MarkKeeper::keep(bool at_once) {
-  if (!marks_.has_changed() || is_keeping_) return;
-  auto bytes = marks_.encode();
-  const auto complain = [this](const Result<void>& kept) {
+void MarkKeeper::keep() {
+  if (!marks_.has_changed()) return;
+  seams_.files.replace(marks_path, marks_.encode(), [this](const Result<void>& kept) {
     if (!kept) seams_.log.warn("marks", kept.error().message);
-  };
-  if (at_once || seams_.worker == nullptr) {
-    return complain(replace_file(seams_.files, marks_path, bytes));
-  }
-  is_keeping_ = true;
-  // Passes the result from the worker thread that writes the file back to the control loop.
-  const auto kept = std::make_shared<Result<void>>();
-  seams_.worker->submit(
-      [&files = seams_.files, kept, bytes = std::move(bytes)] {
-        *kept = replace_file(files, marks_path, bytes);
-      },
-      [this, kept, complain] {
-        is_keeping_ = false;
-        complain(*kept);
-        if (marks_.has_weighty_change()) keep(true);
-      });
+  });
 }
 
 }  // namespace coterie

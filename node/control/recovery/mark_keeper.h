@@ -3,12 +3,11 @@
 #include <optional>
 #include <set>
 
-#include "base/env/file.h"
-#include "base/env/worker.h"
 #include "base/error.h"
 #include "base/ids.h"
 #include "base/log.h"
 #include "base/wire/messages_marks.h"
+#include "node/common/file_jobs.h"
 #include "node/control/recovery/life_marks.h"
 
 namespace coterie {
@@ -18,11 +17,8 @@ namespace coterie {
 class MarkKeeper {
  public:
   struct Seams {
-    FileSystem& files;
+    FileJobs& files;
     Log& log;
-    /// The background thread that saves the marks file when saving is not urgent. If nullptr, the
-    /// control loop saves the file itself.
-    Worker* worker = nullptr;
     /// If false, this node does not record the marks of other nodes.
     bool takes_marks = true;
   };
@@ -33,22 +29,21 @@ class MarkKeeper {
   [[nodiscard]] Result<void> open();
   /// Remembers the mark that another node reports, unless a higher one is already known. Returns
   /// the mark now remembered for that node, or nullopt if there is none. If `told.is_recovering` is
-  /// set, the node is only asking, and its mark is not stored.
+  /// set, the node is only asking, and its mark is not stored. An important change is saved at
+  /// once, so call FileJobs::wait() before you answer.
   [[nodiscard]] std::optional<wire::LifeMark> take(const wire::LifeMark& told);
   void forget_others(const std::set<NodeId>& members) { marks_.forget_others(members); }
 
   /// Saves changed marks to disk, but only on one in limits::marks_kept_every calls. Call this
   /// every limits::marks_interval.
   void on_interval();
-  /// Saves the marks file if any mark has changed. If `at_once` is true, the file is durable when
-  /// the function returns.
-  void keep(bool at_once);
+  /// Saves the marks file if any mark has changed.
+  void keep();
 
  private:
   Seams seams_;
   LifeMarks marks_;
   unsigned intervals_ = 0;
-  bool is_keeping_ = false;  // true while the worker thread is saving the marks file
 };
 
 }  // namespace coterie

@@ -7,7 +7,7 @@
 namespace coterie {
 
 Result<void> OwnMark::open() {
-  auto recovery = load_recovery(files_);
+  auto recovery = load_recovery(files_.blocking());
   if (!recovery) return std::unexpected(std::move(recovery.error()));
   recovery_ = *recovery;
   at_start_ = synced();
@@ -70,11 +70,17 @@ bool OwnMark::is_unproven(const wire::LifeMark& own) const {
   return !are_logs_open() && said_by(own) == said_by(at_start_);
 }
 
-Result<void> OwnMark::keep(const Recovery& next) {
-  if (auto kept = keep_recovery(files_, next); !kept) return kept;
-  recovery_ = next;
-  settle_votes();
-  return {};
+void OwnMark::keep(const Recovery& next, FileJobs::Done done) {
+  is_keeping_ = true;
+  files_.run([next](FileSystem& files) { return keep_recovery(files, next); },
+             [this, next, then = std::move(done)](Result<void> kept) mutable {
+               is_keeping_ = false;
+               if (kept) {
+                 recovery_ = next;
+                 settle_votes();
+               }
+               then(std::move(kept));
+             });
 }
 
 }  // namespace coterie

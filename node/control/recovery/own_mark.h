@@ -3,10 +3,10 @@
 #include <optional>
 #include <vector>
 
-#include "base/env/file.h"
 #include "base/error.h"
 #include "base/ids.h"
 #include "base/wire/messages_marks.h"
+#include "node/common/file_jobs.h"
 #include "node/common/identity.h"
 #include "node/common/shard_evidence.h"
 #include "node/control/epochs/voting.h"
@@ -19,7 +19,7 @@ namespace coterie {
 class OwnMark {
  public:
   /// `files` and `voting` must outlive this object.
-  OwnMark(const Identity& identity, RunId run, FileSystem& files, Voting& voting)
+  OwnMark(const Identity& identity, RunId run, FileJobs& files, Voting& voting)
       : identity_(identity), run_(run), files_(files), voting_(voting), logs_(identity.shards) {}
 
   /// Loads the progress of this node's recovery (--recover-as), if any. A recovering node has
@@ -47,8 +47,10 @@ class OwnMark {
   /// Returns true if this node was started with --recover-as and does not know the number of its
   /// new life yet.
   [[nodiscard]] bool is_without_life() const { return recovery_ && recovery_->life == 0; }
-  /// Stores the progress of this node's recovery (--recover-as) durably. Errors: io.
-  [[nodiscard]] Result<void> keep(const Recovery& next);
+  /// Stores the progress of this node's recovery (--recover-as) durably. recovery() changes only
+  /// then. Errors: those of FileJobs::run().
+  void keep(const Recovery& next, FileJobs::Done done);
+  [[nodiscard]] bool is_keeping() const { return is_keeping_; }
 
  private:
   [[nodiscard]] wire::LifeMark mark(bool with_unsynced) const;
@@ -57,11 +59,12 @@ class OwnMark {
 
   Identity identity_;
   RunId run_;
-  FileSystem& files_;
+  FileJobs& files_;
   Voting& voting_;
   std::vector<OwnLog> logs_;  // how far the log of each shard has advanced
   wire::LifeMark at_start_;
   std::optional<Recovery> recovery_;
+  bool is_keeping_ = false;
 };
 
 }  // namespace coterie

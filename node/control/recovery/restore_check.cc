@@ -5,7 +5,6 @@
 
 #include "base/limits.h"
 #include "base/wire/codec.h"
-#include "node/common/identity.h"
 #include "node/control/recovery/life_marks.h"
 #include "node/control/recovery/recovery.h"
 
@@ -158,9 +157,9 @@ void RestoreCheck::judge_own_state() {
     auto why = what_to_do(seams_.members.self(), *missing, from);
     // Write a marker file so that, after a restart, the node still knows that its data directory is
     // an old copy. Otherwise a start with `--recover-as` could continue with the old data.
-    if (auto kept = replace_file(seams_.files, restored_path, why); !kept) {
-      seams_.log.error("node", kept.error().message);
-    }
+    seams_.files.replace(restored_path, why, [this](const Result<void>& kept) {
+      if (!kept) seams_.log.error("node", kept.error().message);
+    });
     return end(std::move(why));
   }
 }
@@ -233,18 +232,17 @@ std::optional<std::uint64_t> RestoreCheck::former_life() const {
 /// Advances the recovery of a node that was started with --recover-as. The node first gets a new
 /// life number, and later regains the right to vote.
 void RestoreCheck::further_recovery() {
-  if (!own_.recovery() || !seams_.members.is_member()) return;
+  if (!own_.recovery() || !seams_.members.is_member() || own_.is_keeping()) return;
   Recovery next = *own_.recovery();
   if (next.life == 0) {
     if (const auto former = former_life()) next.life = *former + 1;
   }
   further_votes(next, *seams_.members.epoch(), replies_);
   if (next == *own_.recovery()) return;
-  if (auto kept = own_.keep(next); !kept) {
-    seams_.log.error("node", kept.error().message);
-    return;
-  }
-  look();
+  own_.keep(next, [this](const Result<void>& kept) {
+    if (!kept) return seams_.log.error("node", kept.error().message);
+    look();
+  });
 }
 
 }  // namespace coterie

@@ -9,12 +9,12 @@
 #include <vector>
 
 #include "base/env/clock.h"
-#include "base/env/file.h"
 #include "base/env/timers.h"
 #include "base/error.h"
 #include "base/ids.h"
 #include "base/log.h"
 #include "base/wire/messages_marks.h"
+#include "node/common/file_jobs.h"
 #include "node/control/epochs/voting.h"
 #include "node/control/members/calls.h"
 #include "node/control/members/membership.h"
@@ -31,7 +31,7 @@ class RestoreCheck {
   struct Seams {
     const Clock& clock;
     Timers& timers;
-    FileSystem& files;
+    FileJobs& files;
     Log& log;
     Calls& calls;
     Voting& voting;

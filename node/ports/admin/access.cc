@@ -3,6 +3,7 @@
 #include <strings.h>
 
 #include <algorithm>
+#include <chrono>
 #include <future>
 #include <memory>
 #include <mutex>
@@ -202,9 +203,15 @@ class Guard {
   }
 
   [[nodiscard]] bool is_local_password(BytesView given) const {
-    if (!proof_directory_.empty() && LocalProof::exists(proof_directory_, given)) return true;
-    return !local_password_.empty() &&
-           accounts::fingerprint(given, secret_) == accounts::fingerprint(local_password_, secret_);
+    if (!local_password_.empty() &&
+        accounts::fingerprint(given, secret_) == accounts::fingerprint(local_password_, secret_)) {
+      return true;
+    }
+    if (proof_directory_.empty()) return false;
+    // A data directory that hangs must not take all threads of the admin port.
+    const std::unique_lock lock(proof_mutex_,
+                                std::chrono::system_clock::now() + std::chrono::seconds(1));
+    return lock.owns_lock() && LocalProof::exists(proof_directory_, given);
   }
 
   std::unexpected<Error> refuse(const accounts::Visitor& visitor, const char* user,
@@ -241,6 +248,7 @@ class Guard {
   accounts::Accounts& accounts_;
   const std::string local_password_;
   const std::string proof_directory_;
+  mutable std::timed_mutex proof_mutex_;
   const std::string secret_ = accounts::random_secret();
   const User local_{.name = local_user, .grants = {{.role = Role::admin}}};
   std::mutex mutex_;

@@ -8,6 +8,7 @@
 #include "base/env/posix/system.h"
 #include "base/text/text.h"
 #include "base/utf8.h"
+#include "node/common/copy_health.h"
 #include "node/config/cluster_settings.h"
 #include "node/ports/admin/api/activity_admin.h"
 #include "node/ports/admin/api/autopilot_admin.h"
@@ -72,6 +73,12 @@ std::optional<Error> not_ready(const NodeStatus& status) {
                  .message = status.blockers.empty()
                                 ? std::string("this node is not a member of a cluster")
                                 : status.blockers.front()};
+  }
+  if (const PeerView* self = status.view->peer(status.node);
+      self != nullptr && self->meta.disks.stuck != 0) {
+    return Error{.code = ErrorCode::unavailable,
+                 .message = "a disk of this node hangs, and " +
+                            stuck_words(self->meta.disks.stuck) + "; see: cluster-admin status"};
   }
   if (status.shards.size() < status.shards_total) {
     return Error{.code = ErrorCode::unavailable,

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "node/common/file_jobs.h"
 #include "node/control/epochs/epoch_log.h"
 #include "ring/epoch_codec.h"
 #include "tests/sim/scale/scale_heap.h"
@@ -48,9 +49,10 @@ ScaleNode::ScaleNode(SimNetwork& network, NodeIndex index, Config config, NodeId
       random_(network.world().fork_random()) {}
 
 void ScaleNode::keep(std::shared_ptr<const Epoch> epoch) {
-  EpochLog log(disk_);
+  FileJobs files(disk_);
+  EpochLog log(files);
   auto kept = log.open();
-  if (kept) kept = log.add(std::move(epoch));
+  if (kept) log.add(std::move(epoch), [&kept](Result<void> added) { kept = std::move(added); });
   check(kept.has_value(), "a sound disk keeps an epoch");
 }
 
@@ -59,7 +61,7 @@ void ScaleNode::start() {
   run_ = std::make_unique<Run>(network_.world(), index_);
   run_->control = std::make_unique<Control>(
       Control::Environment{
-          .clock = run_->clock, .timers = run_->timers, .files = disk_, .log = log_},
+          .clock = run_->clock, .timers = run_->timers, .files = FileJobs(disk_), .log = log_},
       Control::Options{.config = config_,
                        .identity = identity_,
                        .run = RunId{random_.next()},

@@ -41,6 +41,19 @@ TEST_CASE("the copies on a disk that has failed, hangs or is full count in no qu
   }
 }
 
+TEST_CASE("stuck shards are named at each node, and do not count as overloaded") {
+  NodeStatus status = status_of();
+  announce(status, 3, {.hung = 3, .stuck = 3});
+  Verdict verdict = judge(facts_of(status));
+  REQUIRE(verdict.problems.size() == 2);
+  CHECK(verdict.problems[1].code == "shard_stuck");
+  CHECK(verdict.problems[1].text.contains("shards 0, 1 are stuck"));
+  status.node = node_id(3);
+  status.shards.clear();
+  status.shards_total = 2;
+  CHECK(judge(facts_of(status)).problems.size() == 2);
+}
+
 TEST_CASE("two bad disks take the quorum only from the partitions that lie on both") {
   NodeStatus status = status_of();
   announce(status, 3, {.failed = 2});

@@ -1,6 +1,6 @@
 unit_node = executable('unit_node',
   'common/cluster_name_test.cc', 'common/identity_test.cc', 'common/ring_view_test.cc', 'common/small_files_test.cc',
-  'common/copy_health_test.cc', 'common/features_test.cc', 'common/memory_test.cc',
+  'common/file_jobs_test.cc', 'common/copy_health_test.cc', 'common/features_test.cc', 'common/memory_test.cc',
   'config/cluster_settings_test.cc', 'config/config_test.cc', 'config/overrides_test.cc',
   'control/control_test.cc',
   'control/autopilot/absences_test.cc', 'control/autopilot/lost_members_test.cc',
@@ -41,7 +41,7 @@ unit_node = executable('unit_node',
 test('unit node', unit_node, suite: 'unit')
 
 # This test has threads, for the thread sanitizer.
-test('unit node threads', executable('unit_node_threads', 'process/shard_thread_test.cc',
+test('unit node threads', executable('unit_node_threads', 'process/shard_thread_test.cc', 'process/log_file_test.cc',
   implicit_include_directories: false, override_options: unit_options,
   dependencies: [unit_main, node, sim_env, storage_fakes]), suite: ['unit', 'tsan'])
 

@@ -101,6 +101,7 @@ Facts facts_of(const NodeStatus& status) {
       facts.is_epoch_late = peer->is_epoch_late;
       facts.unconfirmed_since = peer->meta.unconfirmed_since;
       facts.disk = worst_disk(peer->meta);
+      facts.stuck_shards = peer->meta.disks.stuck;
       facts.is_cut_off = is_cut_off(status, member.id);
       facts.door = peer->gossip.text();
       const auto silence = status.silences.find(peer->gossip);

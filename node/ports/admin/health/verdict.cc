@@ -1,6 +1,7 @@
 #include "node/ports/admin/health/verdict.h"
 
 #include <algorithm>
+#include <bit>
 #include <chrono>
 #include <cstdlib>
 #include <map>
@@ -135,6 +136,13 @@ void judge_disk(const MemberFacts& member, const Impact& impact, const std::stri
   } else if (member.disk == CopyTrouble::full) {
     add("disk_full", " is full", "free disk space, or add nodes");
   }
+  if (member.stuck_shards == 0) return;
+  out.push_back({impact.level,
+                 "shard_stuck",
+                 title(member) + " runs, but its " + stuck_words(member.stuck_shards) +
+                     ", so its clients must connect again; thaw the file system or repair the "
+                     "mount, because a restart does not help",
+                 {}});
 }
 
 void judge_member(const MemberFacts& member, const Impact& impact, const std::string& healing,
@@ -368,11 +376,14 @@ void judge_self(const Facts& facts, std::vector<Problem>& out) {
   if (facts.double_trouble) {
     out.push_back({Level::degraded, "node_id_twice", *facts.double_trouble, facts.self});
   }
-  if (facts.shards.size() < facts.shards_expected) {
+  const auto self = std::ranges::find(facts.members, facts.self, &MemberFacts::node);
+  const auto stuck =
+      static_cast<std::size_t>(self == facts.members.end() ? 0 : std::popcount(self->stuck_shards));
+  if (facts.shards.size() + stuck < facts.shards_expected) {
     out.push_back({Level::degraded, "shards_silent",
                    "node " + short_name(facts.self) + ": " +
-                       std::to_string(facts.shards_expected - facts.shards.size()) + " of " +
-                       number(facts.shards_expected, "shard") +
+                       std::to_string(facts.shards_expected - facts.shards.size() - stuck) +
+                       " of " + number(facts.shards_expected, "shard") +
                        " did not answer, because the node is starting or overloaded; if this does "
                        "not end, read its log",
                    facts.self});

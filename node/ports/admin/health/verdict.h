@@ -46,6 +46,7 @@ struct MemberFacts {
   /// still see it alive, through a witness or a third site.
   bool is_cut_off = false;
   CopyTrouble disk = CopyTrouble::none;  ///< see worst_disk()
+  std::uint64_t stuck_shards = 0;        ///< see DiskTrouble::stuck
 
   [[nodiscard]] bool has_bad_disk() const { return CopyHealth{.trouble = disk}.has_bad_disk(); }
   [[nodiscard]] bool is_reachable() const { return state == SeenState::alive && !is_cut_off; }

@@ -49,6 +49,14 @@ TEST_CASE("the trouble of disks travels in gossip, with or without the fields be
   meta.http = {.host = "web", .port = 80};
   meta.slow = {{node_id(2), true}};
   CHECK(decode_meta(encode_meta(meta) + "more") == meta);
+  for (const Address& sentinel : {Address{}, Address{.host = "watch", .port = 1}}) {
+    meta.sentinel = sentinel;
+    meta.disks.stuck = 0;
+    const Bytes as_older_nodes_read = encode_meta(meta);
+    meta.disks.stuck = 2;
+    CHECK(encode_meta(meta).starts_with(as_older_nodes_read));
+    CHECK(decode_meta(encode_meta(meta) + "more") == meta);
+  }
 }
 
 TEST_CASE("the copies of one shard are marked exactly, also in a large ring") {

@@ -8,6 +8,7 @@
 #include "node/control/control.h"
 #include "tests/sim/env/file.h"
 #include "tests/sim/env/world.h"
+#include "tests/unit/node/control/stored_epochs.h"
 #include "tests/unit/node/hand_time.h"
 #include "tests/unit/node/noting_transport.h"
 #include "tests/unit/node/samples.h"
@@ -37,7 +38,7 @@ struct ControlWorld {
     config.node.site = site;
     config.doors.gossip = *Address::parse(sample_epoch()->member(node_id(1))->address);
     auto out = std::make_unique<Control>(
-        Control::Environment{.clock = clock, .timers = timers, .files = disk, .log = log},
+        Control::Environment{.clock = clock, .timers = timers, .files = FileJobs(disk), .log = log},
         Control::Options{.config = std::move(config),
                          .identity = {.node = node_id(1), .shards = 1, .incarnation = 1},
                          .run = RunId{9},
@@ -58,7 +59,7 @@ struct ControlWorld {
     return transport.sent_to(ConnectionId{1}).back().substr(wire::header_bytes);
   }
   void keep_epoch(std::shared_ptr<const Epoch> epoch = sample_epoch()) {
-    EpochLog epochs(disk);
+    StoredEpochs epochs(disk);
     REQUIRE(epochs.open());
     REQUIRE(epochs.add(std::move(epoch)));
   }

@@ -14,6 +14,7 @@
 #include "tests/sim/env/datagrams.h"
 #include "tests/sim/env/file.h"
 #include "tests/sim/env/transport.h"
+#include "tests/unit/node/control/stored_epochs.h"
 #include "tests/unit/node/samples.h"
 
 namespace coterie {
@@ -35,7 +36,7 @@ class RingWorld {
       run = std::make_unique<Run>(network.world(), index);
       run->control = std::make_unique<Control>(
           Control::Environment{
-              .clock = run->clock, .timers = run->timers, .files = disk, .log = log},
+              .clock = run->clock, .timers = run->timers, .files = FileJobs(disk), .log = log},
           Control::Options{.config = config,
                            .identity = identity,
                            .run = RunId{++runs},
@@ -110,7 +111,7 @@ class RingWorld {
     input.buckets = {bucket};
     const auto epoch = std::make_shared<const Epoch>(*first_epoch(std::move(input)));
     for (const auto& node : nodes) {
-      EpochLog epochs(node->disk);
+      StoredEpochs epochs(node->disk);
       REQUIRE(epochs.open());
       REQUIRE(epochs.add(epoch));
       node->has_data = true;

@@ -57,6 +57,27 @@ TEST_CASE("a shard that is blocked by its disk and sends no report hangs, too") 
   CHECK(disks.watch.trouble() == DiskTrouble{.hung = 4});
 }
 
+TEST_CASE("a shard is stuck from its fifth blocked second until its loop answers") {
+  Watched disks;
+  const auto pass = [&disks](unsigned seconds, LoopState loop) {
+    for (unsigned i = 0; i < seconds; ++i) disks.watch.tick(ShardIndex{1}, loop);
+    return disks.watch.trouble();
+  };
+  CHECK(pass(60, LoopState::busy) == DiskTrouble{});
+  CHECK(pass(4, LoopState::blocked) == DiskTrouble{});
+  disks.sync_in(1);
+  CHECK(pass(4, LoopState::blocked) == DiskTrouble{});
+  CHECK(pass(1, LoopState::blocked) == DiskTrouble{.hung = 2, .stuck = 2});
+  CHECK(pass(1, LoopState::busy) == DiskTrouble{.hung = 2, .stuck = 2});
+  CHECK(pass(60, LoopState::blocked) == DiskTrouble{.hung = 2, .stuck = 2});
+  REQUIRE(disks.lines.size() == 1);
+  CHECK(disks.lines[0].starts_with("shard 1 is stuck"));
+  CHECK(pass(1, LoopState::answers) == DiskTrouble{.hung = 2});
+  disks.sync_in(1);
+  disks.sync_in(1);
+  CHECK(disks.watch.trouble() == DiskTrouble{});
+}
+
 TEST_CASE("a full disk and a failed one are told apart from one that hangs") {
   Watched disks;
   disks.slow.is_full = true;

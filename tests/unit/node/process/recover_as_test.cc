@@ -8,6 +8,7 @@
 #include "node/control/recovery/recovery.h"
 #include "tests/sim/env/file.h"
 #include "tests/sim/env/world.h"
+#include "tests/unit/node/control/stored_epochs.h"
 #include "tests/unit/node/samples.h"
 
 namespace coterie::recover_as_test {
@@ -56,7 +57,7 @@ TEST_CASE("who has begun goes on, whatever it has done since") {
 TEST_CASE("a stranger that was only started has nothing to lose, a node that was one has") {
   World world;
   REQUIRE(open_identity(world.disk, 2, world.random));
-  REQUIRE(EpochLog(world.disk).open());
+  REQUIRE(StoredEpochs(world.disk).open());
   REQUIRE(keep_cluster_name(world.disk, "demo", false));
   REQUIRE(world.begin());
   for (const char* name : {"vote", "staged", "marks", "epochs", "shard-0"}) {

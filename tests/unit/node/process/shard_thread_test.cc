@@ -71,8 +71,9 @@ TEST_CASE("a shard that refuses further clients still has room for nodes") {
       std::array<int, 2> ends{};
       REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM, 0, ends.data()) == 0);
       kept.emplace_back(ends[0]);
-      shard.thread.adopt({.socket = FileDescriptor(ends[1]),
-                          .theirs = OwnedHello(wire::Hello{.role = role, .node = node_id(2)})});
+      shard.thread.adopt(
+          {.socket = {.socket = FileDescriptor(ends[1]),
+                      .theirs = OwnedHello(wire::Hello{.role = role, .node = node_id(2)})}});
       Bytes answer(1024, '\0');
       REQUIRE(::recv(ends[0], answer.data(), answer.size(), 0) > 0);
       if (!answer.contains("limit of connections")) ++accepted;

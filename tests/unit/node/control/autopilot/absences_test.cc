@@ -40,7 +40,7 @@ struct Watcher final : Log {
   }
 
   void open() {
-    absences.emplace(disk, *this, cluster.at(0));
+    absences.emplace(files, *this, cluster.at(0));
     absences->open();
   }
   void watch(Duration time) {
@@ -76,6 +76,7 @@ struct Watcher final : Log {
   sim::SimWorld sim{1};
   sim::NodeIndex node = sim.add_node();
   sim::SimFileSystem disk{sim, node};
+  FileJobs files{disk};
   std::optional<Absences> absences;
   std::vector<std::string> lines;
 };

@@ -1,9 +1,14 @@
 #include "node/control/epochs/voting.h"
 
+#include <optional>
+#include <vector>
+
 #include <doctest/doctest.h>
 
 #include "tests/sim/env/file.h"
+#include "tests/sim/env/worker.h"
 #include "tests/sim/env/world.h"
+#include "tests/unit/node/control/stored_epochs.h"
 #include "tests/unit/node/samples.h"
 
 namespace coterie::voting_test {
@@ -23,7 +28,7 @@ paxos::Value next_of(const Epoch& base) {
 /// Node 1's disk, which has the sample epoch.
 struct World {
   World() {
-    EpochLog epochs(disk);
+    StoredEpochs epochs(disk);
     REQUIRE(epochs.open());
     REQUIRE(epochs.add(sample_epoch()));
   }
@@ -37,7 +42,7 @@ struct World {
 /// One run of the process of node 1. A new run reads what the earlier one has written.
 struct Run {
   explicit Run(World& world)
-      : epochs(world.disk), voting(node_id(1), world.disk, epochs, world.log) {
+      : epochs(world.disk), voting(node_id(1), epochs.files, epochs.log, world.log) {
     REQUIRE(epochs.open());
     REQUIRE(voting.open());
   }
@@ -45,8 +50,18 @@ struct Run {
     REQUIRE(epochs.add(epoch));
     voting.on_epoch();
   }
+  Result<paxos::Vote> prepare(const paxos::Prepare& message) {
+    std::optional<Result<paxos::Vote>> out;
+    voting.on_prepare(message, [&out](Result<paxos::Vote> vote) { out = std::move(vote); });
+    return out.value();
+  }
+  Result<paxos::Vote> accept(const paxos::Accept& message) {
+    std::optional<Result<paxos::Vote>> out;
+    voting.on_accept(message, [&out](Result<paxos::Vote> vote) { out = std::move(vote); });
+    return out.value();
+  }
 
-  EpochLog epochs;
+  StoredEpochs epochs;
   Voting voting;
 };
 
@@ -58,22 +73,20 @@ TEST_CASE("what a voter promised and accepted survives a power loss") {
   const auto slot = paxos::slot_after(*base);
   {
     Run run(world);
-    CHECK(run.voting.on_prepare({.slot = slot, .ballot = high})->verdict ==
-          paxos::Verdict::granted);
+    CHECK(run.prepare({.slot = slot, .ballot = high})->verdict == paxos::Verdict::granted);
     CHECK_FALSE(run.voting.is_undecided());
   }
   world.sim.crash(world.node, sim::Crash::power);
   {
     Run run(world);
-    CHECK(run.voting.on_prepare({.slot = slot, .ballot = low})->verdict == paxos::Verdict::outbid);
-    const auto vote = run.voting.on_accept({.slot = slot, .ballot = high, .value = next_of(*base)});
+    CHECK(run.prepare({.slot = slot, .ballot = low})->verdict == paxos::Verdict::outbid);
+    const auto vote = run.accept({.slot = slot, .ballot = high, .value = next_of(*base)});
     CHECK(vote->verdict == paxos::Verdict::granted);
   }
   world.sim.crash(world.node, sim::Crash::power);
   Run run(world);
   CHECK(run.voting.is_undecided());
-  const auto vote =
-      run.voting.on_prepare({.slot = slot, .ballot = {.round = 3, .proposer = node_id(3)}});
+  const auto vote = run.prepare({.slot = slot, .ballot = {.round = 3, .proposer = node_id(3)}});
   REQUIRE(vote);
   CHECK(vote->accepted == high);
   CHECK(*vote->epoch == *next_of(*base));
@@ -84,9 +97,9 @@ TEST_CASE("a vote that cannot be made durable is not given, and not remembered")
   Run run(world);
   const auto slot = paxos::slot_after(*sample_epoch());
   world.sim.faults(world.node).disk.sync_error = 1;
-  CHECK_FALSE(run.voting.on_prepare({.slot = slot, .ballot = high}));
+  CHECK_FALSE(run.prepare({.slot = slot, .ballot = high}));
   world.sim.faults(world.node).disk.sync_error = 0;
-  CHECK(run.voting.on_prepare({.slot = slot, .ballot = low})->verdict == paxos::Verdict::granted);
+  CHECK(run.prepare({.slot = slot, .ballot = low})->verdict == paxos::Verdict::granted);
 }
 
 TEST_CASE("a voter that knows of later epochs tells what became of the one asked about") {
@@ -96,7 +109,7 @@ TEST_CASE("a voter that knows of later epochs tells what became of the one asked
   const auto second = next_of(*base);
   run.learn(second);
   run.learn(next_of(*second));
-  const auto vote = run.voting.on_prepare({.slot = paxos::slot_after(*base), .ballot = low});
+  const auto vote = run.prepare({.slot = paxos::slot_after(*base), .ballot = low});
   REQUIRE(vote);
   CHECK(vote->verdict == paxos::Verdict::decided);
   CHECK(*vote->epoch == *second);
@@ -108,16 +121,16 @@ TEST_CASE("a voter whose votes are damaged does not vote until the next epoch is
   const auto slot = paxos::slot_after(*base);
   {
     Run run(world);
-    REQUIRE(run.voting.on_prepare({.slot = slot, .ballot = high}));
+    REQUIRE(run.prepare({.slot = slot, .ballot = high}));
   }
   REQUIRE(world.disk.flip_bit("vote", 10, 3));
   Run run(world);
-  CHECK(run.voting.on_prepare({.slot = slot, .ballot = low}).error().code == ErrorCode::refused);
+  CHECK(run.prepare({.slot = slot, .ballot = low}).error().code == ErrorCode::refused);
   run.learn(next_of(*base));
   const auto later = paxos::slot_after(*next_of(*base));
-  CHECK(run.voting.on_prepare({.slot = later, .ballot = low})->verdict == paxos::Verdict::granted);
+  CHECK(run.prepare({.slot = later, .ballot = low})->verdict == paxos::Verdict::granted);
   Run again(world);
-  CHECK(again.voting.on_prepare({.slot = later, .ballot = low})->verdict == paxos::Verdict::outbid);
+  CHECK(again.prepare({.slot = later, .ballot = low})->verdict == paxos::Verdict::outbid);
 }
 
 TEST_CASE("a voter whose epochs are older than its votes does not vote until it has caught up") {
@@ -128,15 +141,38 @@ TEST_CASE("a voter whose epochs are older than its votes does not vote until it 
   {
     Run run(world);
     run.learn(second);
-    REQUIRE(run.voting.on_prepare({.slot = later, .ballot = high}));
+    REQUIRE(run.prepare({.slot = later, .ballot = high}));
   }
   const auto names = world.disk.list("epochs");
   REQUIRE(world.disk.remove("epochs/" + names->back()));
   Run run(world);
-  CHECK(run.voting.on_prepare({.slot = paxos::slot_after(*base), .ballot = low}).error().code ==
+  CHECK(run.prepare({.slot = paxos::slot_after(*base), .ballot = low}).error().code ==
         ErrorCode::refused);
   run.learn(second);
-  CHECK(run.voting.on_prepare({.slot = later, .ballot = low})->verdict == paxos::Verdict::outbid);
+  CHECK(run.prepare({.slot = later, .ballot = low})->verdict == paxos::Verdict::outbid);
+}
+
+TEST_CASE("while a vote waits for the disk, it is not sent, and later votes wait behind it") {
+  World world;
+  StoredEpochs epochs(world.disk);
+  REQUIRE(epochs.open());
+  sim::SimWorker worker(world.sim, world.node, world.disk);
+  FileJobs files(world.disk, &worker);
+  Voting voting(node_id(1), files, epochs.log, world.log);
+  REQUIRE(voting.open());
+  world.sim.faults(world.node).work_stalled_until = world.sim.now() + std::chrono::seconds(5);
+  std::vector<paxos::Verdict> verdicts;
+  for (const paxos::Ballot& ballot : {high, high, low}) {
+    voting.on_prepare(
+        {.slot = paxos::slot_after(*sample_epoch()), .ballot = ballot},
+        [&](const Result<paxos::Vote>& vote) { verdicts.push_back(vote.value().verdict); });
+  }
+  world.sim.run_for(std::chrono::seconds(4));
+  CHECK(verdicts.empty());
+  CHECK(voting.kept()->promised != high);
+  world.sim.run_for(std::chrono::seconds(2));
+  using enum paxos::Verdict;
+  CHECK(verdicts == std::vector{granted, outbid, outbid});
 }
 
 }  // namespace coterie::voting_test

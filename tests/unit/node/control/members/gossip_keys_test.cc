@@ -165,7 +165,8 @@ TEST_CASE_FIXTURE(KeysWorld, "gossip keys: a node that joins gets the key and br
 TEST_CASE_FIXTURE(KeysWorld, "gossip keys: only a node's certificate lets one read or add keys") {
   encrypt_all();
   Calls calls(at(1).run->timers, {});
-  GossipKeys keys({at(1).disk, at(1).log, calls, {}}, TlsMode::send);
+  FileJobs files(at(1).disk);
+  GossipKeys keys({files, at(1).log, calls, {}}, TlsMode::send);
   keys.open();
   gossip::KeySet offered;
   offered.add({1});

@@ -5,6 +5,8 @@
 
 #include "tests/unit/node/control/ring_world.h"
 
+#include "tests/unit/node/control/stored_epochs.h"
+
 namespace coterie::unheard_nodes_test {
 
 namespace {
@@ -28,7 +30,7 @@ RingWorld::Node& copy_of(RingWorld& ring, const RingWorld::Node& original) {
   copy.identity = original.identity;
   copy.has_data = true;
   copy.runs = 100;
-  EpochLog epochs(copy.disk);
+  StoredEpochs epochs(copy.disk);
   REQUIRE(epochs.open());
   REQUIRE(epochs.add(original.control().view()->epoch));
   return copy;

@@ -1,10 +1,13 @@
 #include "node/control/orders/staging.h"
 
+#include <optional>
+
 #include <doctest/doctest.h>
 
 #include "node/common/identity.h"
 #include "ring/plan/plan.h"
 #include "tests/sim/env/file.h"
+#include "tests/sim/env/worker.h"
 #include "tests/sim/env/world.h"
 #include "tests/unit/node/samples.h"
 
@@ -16,13 +19,18 @@ struct Disk {
   sim::SimWorld sim{1};
   sim::NodeIndex node = sim.add_node();
   sim::SimFileSystem files{sim, node};
+  FileJobs jobs{files};
 
   Staging opened() {
-    Staging staging(files);
+    Staging staging(jobs);
     REQUIRE(staging.open());
     return staging;
   }
 };
+
+void must_succeed(const Result<void>& stored) {
+  REQUIRE(stored);
+}
 
 Member newcomer(std::uint64_t number) {
   return {.id = node_id(number), .zone = "z", .weight = 3, .address = "10.0.0.9:1"};
@@ -47,7 +55,7 @@ TEST_CASE("a staged number of copies is kept in format 2, and other changes keep
   REQUIRE(staging.add(*sample_epoch(4), {}, plan::Replicas{2}));
   CHECK(body() == Bytes("\2\0\1\6\2\0\0\0\0", 9));
   CHECK(disk.opened().staged() == staging.staged());
-  REQUIRE(staging.clear());
+  staging.clear();
   REQUIRE(staging.add(*sample_epoch(4), {}, plan::Leave{node_id(1)}));
   CHECK(body().starts_with(Bytes("\1\0\1\4", 4)));
 }
@@ -93,7 +101,7 @@ TEST_CASE("what is staged is there again after a restart, in its order") {
   CHECK(staging.remove(node_id(77)).error().code == ErrorCode::not_found);
   REQUIRE(staging.remove(node_id(21)));
   CHECK(disk.opened().staged().size() == 5);
-  REQUIRE(staging.clear());
+  staging.clear();
   CHECK(disk.opened().staged().empty());
 }
 
@@ -109,7 +117,7 @@ TEST_CASE(
     contents.members[0].weight = 5;
     contents.members.push_back({.id = node_id(30), .address = newcomer(20).address});
   });
-  REQUIRE(staging.settle(*next, {}));
+  staging.settle(*next, {}, must_succeed);
   CHECK(staging.staged() ==
         std::vector<plan::StagedChange>{plan::Weigh{.node = node_id(2), .weight = 6}});
   for (const auto& known : {staging.dropped(), disk.opened().dropped()}) {
@@ -117,7 +125,7 @@ TEST_CASE(
     CHECK(known[0].find("join") == 0);
     CHECK(known[0].find("is the address of member") != std::string::npos);
   }
-  REQUIRE(staging.clear());
+  staging.clear();
   CHECK(disk.opened().dropped().empty());
 }
 
@@ -150,8 +158,28 @@ TEST_CASE("a staged balance is dropped when the number of copies begins to chang
     Disk disk;
     auto staging = disk.opened();
     REQUIRE(staging.add(*epoch, {}, balance));
-    REQUIRE(staging.settle(resize->next, {}));
+    staging.settle(resize->next, {}, must_succeed);
     CHECK(staging.staged().empty());
     CHECK(staging.dropped().size() == 1);
   }
+}
+
+TEST_CASE("an edit is confirmed only when it is stored, and is undone if that fails") {
+  Disk disk;
+  sim::SimWorker worker(disk.sim, disk.node, disk.files);
+  FileJobs jobs(disk.files, &worker);
+  Staging staging(jobs);
+  const auto stage = [&](std::uint64_t number) {
+    std::optional<Result<void>> out;
+    REQUIRE(staging.add(*sample_epoch(5), {}, plan::Leave{node_id(number)}));
+    staging.when_stored([&out](Result<void> stored) { out = std::move(stored); });
+    CHECK_FALSE(out.has_value());
+    disk.sim.run_for(std::chrono::seconds(1));
+    return out.value();
+  };
+  CHECK(stage(1));
+  disk.sim.faults(disk.node).disk.sync_error = 1;
+  CHECK_FALSE(stage(2));
+  CHECK(staging.staged().size() == 1);
+  CHECK(disk.opened().staged() == staging.staged());
 }

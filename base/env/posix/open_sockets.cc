@@ -1,0 +1,28 @@
+#include "base/env/posix/open_sockets.h"
+
+#include <sys/socket.h>
+
+namespace coterie {
+
+void OpenSockets::add(int socket) {
+  const std::scoped_lock lock(mutex_);
+  sockets_.insert(socket);
+}
+
+void OpenSockets::remove(int socket) {
+  const std::scoped_lock lock(mutex_);
+  sockets_.erase(socket);
+}
+
+void OpenSockets::reset_all() {
+  // Connecting to AF_UNSPEC sends a TCP reset. Unlike shutdown(), that also wakes a client that
+  // waits to send more.
+  sockaddr nowhere{};
+  nowhere.sa_family = AF_UNSPEC;
+  const std::scoped_lock lock(mutex_);
+  for (const int socket : sockets_) {
+    if (::connect(socket, &nowhere, sizeof nowhere) != 0) ::shutdown(socket, SHUT_RDWR);
+  }
+}
+
+}  // namespace coterie
