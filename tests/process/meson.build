@@ -4,7 +4,8 @@ power_loss = shared_library('power_loss', 'power_loss.cc', dependencies: depende
 wrong_clock = shared_library('wrong_clock', 'wrong_clock.cc', dependencies: dependency('dl'),
   override_options: ['b_sanitize=none'])
 bad_sector = shared_library('bad_sector', 'bad_sector.cc', override_options: ['b_sanitize=none'])
-bad_syncs = shared_library('bad_syncs', 'bad_syncs.cc', override_options: ['b_sanitize=none'])
+bad_syncs = shared_library('bad_syncs', 'bad_syncs.cc', dependencies: dependency('dl'),
+  override_options: ['b_sanitize=none'])
 load = executable('load', 'load.cc', implicit_include_directories: false,
   dependencies: [client, command_line, cli11])
 # This node runs with the bug that COTERIE_PLANT names.
@@ -48,6 +49,7 @@ foreach name, options : {
   'gossip_keys': {'needs': load},
   'growth': {'needs': load},
   'handoff': {'needs': load},
+  'hung_disks': {'needs': bad_syncs},
   'import_doubts': {},
   'indexes': {},
   'install': {'needs': [coterie_bench, libcoterie]},

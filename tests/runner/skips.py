@@ -17,6 +17,8 @@ ALLOWED = (
      "./check --long compiles each file alone, which changes the counts."),
     ("release: process s3 memory", "no cgroup can be made: .*|.* gets no memory controller",
      "The host decides whether a container may make cgroups. No package can change that."),
+    (".*: process hung_disks", "no file system can be frozen here: .*",
+     "That needs root and a loop device. The other cases imitate a freeze, and always run."),
     ("(tsan|sanitizers): process s3 memory", "sanitizers multiply the memory of a process",
      "The stage release runs these cases."),
 )
