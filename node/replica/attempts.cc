@@ -118,6 +118,8 @@ void add_traces(VersionVector& context, Attempt attempt, const MintRequest& requ
 
 void add_traces_for_writer(VersionVector& seen, Attempt attempt, const MintRequest& request) {
   if (attempt != Attempt::repetition && attempt != Attempt::done) return;
+  // `seen` may be the client's own context, and so be full. The traces take up to three entries.
+  if (seen.size() + 3 > limits::context_actors) return;
   seen.add(window_trace(request.repeats_after_ms));
   if (request.name.lane != 0) cover_attempts(seen, request.name);
 }

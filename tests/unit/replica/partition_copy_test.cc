@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include <chrono>
+
 using namespace coterie;
 using namespace coterie::replica;
 
@@ -75,4 +77,26 @@ TEST_CASE("an unsure copy answers nobody, but keeps what it may") {
   CHECK_FALSE(may_keep(copy, {PartitionId{3}, ConfigurationNumber{5}, Generation{1}}));
   copy.set_state(CopyState::full);
   CHECK(refusal(&copy, scope, Use::read) == std::nullopt);
+}
+
+TEST_CASE("a copy has forgotten what it has purged, and all from before it was held") {
+  using std::chrono::seconds;
+  const Instant held_since = Instant() + seconds(50);
+  PartitionCopy copy(PartitionId{3}, ActorId{7}, ConfigurationNumber{5}, Generation{0});
+  copy.set_held_since(held_since);
+  const auto forgotten_ms = [&](seconds held, seconds wall) {
+    return copy.forgotten(held_since + held, WallTime(wall)).wall_ms();
+  };
+  CHECK(forgotten_ms(seconds(0), seconds(1000)) == 0);  // the partition has had no purge
+
+  copy.raise_generation(Generation{1});
+  // Clocks may differ by a second.
+  CHECK(forgotten_ms(seconds(0), seconds(1000)) == 1'001'000);
+  CHECK(forgotten_ms(seconds(60), seconds(1060)) == 1'001'000);
+  CHECK(forgotten_ms(seconds(60), seconds(560)) == 501'000);  // the clock was set back
+  CHECK(forgotten_ms(seconds(60), seconds(10)) == 0);
+
+  copy.note_forgotten({1'030'000ULL << 16});
+  copy.note_forgotten({1'020'000ULL << 16});
+  CHECK(forgotten_ms(seconds(60), seconds(1060)) == 1'030'000);
 }
