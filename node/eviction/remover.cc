@@ -12,6 +12,7 @@
 #include "node/shard/shard.h"
 #include "redis_formats/record_roles.h"
 #include "storage/counts/weight.h"
+#include "storage/records/attempt_traces.h"
 #include "storage/records/versions.h"
 
 namespace coterie::eviction {
@@ -111,6 +112,9 @@ void Remover::send_delete(const Running& removal, const Bucket& bucket, BytesVie
     return finish(*removal, all_with(Fate::absent, *removal));
   }
   if (bucket.is_merging() && removal->sort_keys.empty()) return read_and_delete(removal, bucket);
+  if (has_expired && bucket.resolver == Resolver::lww) {
+    return delete_seen(removal, context_of_expired(key, *versions), Fate::absent);
+  }
   delete_seen(removal, coordinator::context_of(key, *versions),
               has_expired ? Fate::absent : Fate::evicted);
 }
@@ -178,6 +182,11 @@ void Remover::announce(const Removal& removal, BytesView fates) {
     }
   }
   listener_(removal.bucket, keys);
+}
+
+Bytes context_of_expired(BytesView key, const Record& record) {
+  return encode_context(
+      key, {.seen = without_traces(record.context), .greatest = greatest_timestamp(record)});
 }
 
 }  // namespace coterie::eviction

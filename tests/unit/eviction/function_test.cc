@@ -11,6 +11,8 @@
 #include "node/ports/redis/formats/keyspace.h"
 #include "node/ports/redis/formats/request.h"
 #include "redis_formats/record_roles.h"
+#include "storage/records/attempt_traces.h"
+#include "storage/records/versions.h"
 
 namespace coterie::eviction::function_test {
 namespace {
@@ -52,6 +54,16 @@ TEST_CASE("the context of expired siblings covers none that lives or has only ju
   CHECK(expired_siblings(record, WallTime(std::chrono::minutes(1))) ==
         VersionVector::from_sorted(wanted).value());
   CHECK(expired_siblings(record, WallTime()).is_empty());
+}
+
+TEST_CASE("the delete of an expired repetition does not reach to the end of its window") {
+  const Sibling value{.dot = {ActorId{1}, 1}, .timestamp = {100U << 16}, .expires_ms = 500};
+  Record record = put({}, {}, value, Resolver::lww);
+  record.context.add(window_trace(350));
+  const ClientContext context = decode_context("k", context_of_expired("k", record)).value();
+  CHECK(context.seen.covers(value.dot));
+  CHECK(context.greatest == value.timestamp);
+  CHECK(end_of_windows(context.seen) == Timestamp());
 }
 
 TEST_CASE("the read before the delete of an expired merging key asks at least a majority") {
