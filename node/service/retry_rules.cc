@@ -20,27 +20,29 @@ bool may_pass_soon(ErrorCode code) {
   return retryable(code) || code == ErrorCode::expired;
 }
 
+/// Returns true if a request that a rate limit has refused is sent again.
+bool waits_for_rate_limit(Error& error, RetryState& state, const FailedAttempt& failed) {
+  state.is_admitted = false;
+  if (failed.is_for_block && state.tries < limits::local_block_tries) {
+    constexpr std::chrono::duration<std::uint32_t, std::milli> most = limits::local_try_time;
+    state.began = failed.turn_began;
+    error.retry_after_ms = std::min(error.retry_after_ms, most.count());
+  }
+  // A command of several requests waits for a while, because a refusal would leave it half done.
+  return failed.is_for_block ||
+         (state.steps_began && failed.turn_began + std::chrono::milliseconds(error.retry_after_ms) <
+                                   *state.steps_began + limits::local_steps_time);
+}
+
 }  // namespace
 
 NextAttempt next_attempt(Error& error, RetryState& state, const FailedAttempt& failed) {
   if (failed.asked_follower && error.code == ErrorCode::not_owner) {
     return {.when = NextAttempt::When::now_at_coordinator};
   }
-  if (error.reason == ErrorReason::rate_limited) {
-    state.is_admitted = false;
-    // A command of several requests waits for a while, because a refusal would leave it half done.
-    const bool is_step =
-        state.steps_began && failed.turn_began + std::chrono::milliseconds(error.retry_after_ms) <
-                                 *state.steps_began + limits::local_steps_time;
-    if (!failed.is_for_block && !is_step) {
-      if (state.may_have_run) error.code = ErrorCode::unknown_outcome;
-      return {};
-    }
-    if (failed.is_for_block && state.tries < limits::local_block_tries) {
-      constexpr std::chrono::duration<std::uint32_t, std::milli> most = limits::local_try_time;
-      state.began = failed.turn_began;
-      error.retry_after_ms = std::min(error.retry_after_ms, most.count());
-    }
+  if (error.reason == ErrorReason::rate_limited && !waits_for_rate_limit(error, state, failed)) {
+    if (state.may_have_run) error.code = ErrorCode::unknown_outcome;
+    return {};
   }
   if (error.reason == ErrorReason::not_repeatable) {
     if (state.may_have_run || executed(error.code) == Executed::unknown) {
