@@ -183,6 +183,8 @@ struct RemovedRange {
   Bytes next_sort_key{};
   /// As in PutResult.
   std::string other_site{};
+  /// Under last write wins: owners that did not answer may hold records that this call has missed.
+  bool is_weak = false;
 };
 
 /// Statistics of a client since it was created.

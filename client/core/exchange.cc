@@ -137,7 +137,8 @@ Result<Reply> read_removal(const RemoveRangeCall& call, BytesView body, const Se
   return RemovedRange{
       .removed = reply->removed,
       .is_done = !reply->has_more,
-      .next_sort_key = std::max(Bytes(reply->next_sort_key), call.range.sort_key_from)};
+      .next_sort_key = std::max(Bytes(reply->next_sort_key), call.range.sort_key_from),
+      .is_weak = reply->weak};
 }
 
 wire::Step wire_step(const Change& step) {

@@ -761,6 +761,7 @@ components:
       properties:
         deleted: {type: integer, format: int64, description: How many records this request has deleted.}
         done: {type: boolean}
+        weak: {const: true, description: "Under last write wins, owners that did not answer may hold further records."}
         next:
           description: Present unless it is `done`. All records below this sort key are deleted. Pass it as `from`, unless it is empty.
           $ref: "#/components/schemas/Bytes"

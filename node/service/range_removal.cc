@@ -69,6 +69,7 @@ class RangeRemoval : public std::enable_shared_from_this<RangeRemoval> {
     if (auto noted = note(page.receipt); !noted) return stop(noted.error());
     if (receipt_) delete_demand_ = demand_for_deletes(*session::decode_receipt(page.receipt));
     cursor_ = page.cursor;
+    is_weak_ = is_weak_ || (page.weak && resolver_ == Resolver::lww);
     if (!page.entries.empty()) next_ = page.entries.back().sort_key;
     // The cursor may be further than the last entry, because the scan skips dead records.
     if (const auto last = decode_key(coordinator::key_at(cursor_))) next_ = last->sort_key;
@@ -127,6 +128,7 @@ class RangeRemoval : public std::enable_shared_from_this<RangeRemoval> {
   void answer(wire::RemoveRangeReply reply) {
     const Bytes receipt = receipt_ ? encode(*receipt_) : Bytes();
     reply.receipt = receipt;
+    reply.weak = is_weak_;
     then_(reply);
   }
 
@@ -160,6 +162,7 @@ class RangeRemoval : public std::enable_shared_from_this<RangeRemoval> {
   LocalClient::Then<wire::RemoveRangeReply> then_;
   std::size_t in_flight_ = 0;
   std::uint64_t removed_ = 0;
+  bool is_weak_ = false;
   std::optional<Error> error_;
 };
 

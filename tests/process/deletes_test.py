@@ -104,8 +104,14 @@ class Deletes(unittest.TestCase):
         ways = self.delete_in_all_ways(1, "lww", "--site", "west")
         self.assertTrue(all(ways.values()), ways)
         self.assertTrue(self.redis(1, "lww", "FLUSHDB"))
+
+        def is_weak():
+            return json.loads(self.http(1, "DELETE", "lww/keys?key=empty")[1]).get("weak", False)
+
+        self.assertTrue(is_weak(), "the other site may have a key of this range")
         self.local("heal")
         wait_until(lambda: self.http(1, "GET", "lww/keys/other?r=all")[0] == 404, "both sites")
+        wait_until(lambda: not is_weak(), "a range delete that has asked all owners")
         self.assertEqual([key for key in known + unknown
                           if self.http(1, "GET", f"lww/keys/{key}?r=all")[0] != 404], [])
 

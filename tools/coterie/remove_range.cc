@@ -17,11 +17,17 @@ Result<void> remove_until_done(const Arguments& arguments, client::Client& clien
                                const Interruption& interruption, std::uint64_t& deleted) {
   const client::RemoveRangeOptions options{
       .r = arguments.r, .w = arguments.w, .sloppy = arguments.sloppy, .raw = arguments.is_raw};
+  bool has_warned = false;
   for (client::Range range = range_of(arguments); interruption.signal() == 0;) {
     auto step = client.remove_range(range, options);
     if (!step && wait_out_rate_limit(step.error(), {interruption, true, 0})) continue;
     if (!step) return std::unexpected(step.error());
     deleted += step->removed;
+    if (step->is_weak && !std::exchange(has_warned, true)) {
+      tell(
+          "warning: some owners did not answer, and may hold further records of this range. Repeat "
+          "the command when they are back");
+    }
     if (step->is_done) return {};
     range.sort_key_from = std::move(step->next_sort_key);
   }

@@ -1,6 +1,7 @@
 #include "node/coordinator/reads/scans.h"
 
 #include <algorithm>
+#include <bit>
 #include <chrono>
 #include <optional>
 #include <string>
@@ -50,6 +51,16 @@ std::size_t bytes_in(const scanning::Page& page) {
   for (const LocalScan::Entry& entry : page.entries)
     bytes += entry.key.size() + entry.record.size();
   return bytes;
+}
+
+/// Under last write wins, the page of a removal is weak if the silent owners alone may have
+/// acknowledged a put.
+bool is_page_weak(const scanning::Operation& scan, const Outbox& outbox) {
+  if (!scan.is_for_removal || scan.resolver != Resolver::lww) {
+    return scan.is_weak && !scan.is_linearizable;
+  }
+  const auto silent = std::popcount(scan.owners.groups.readers() & ~scan.answered());
+  return std::cmp_greater_equal(silent, w_of(outbox.quorums(scan.bucket), scan.owners).of_old);
 }
 
 /// A removal skips the dead records on which the owners agree, so it must ask W owners. Under last
@@ -561,7 +572,7 @@ void Scans::reply(std::uint64_t id, Operation& operation, Merged merged, BytesVi
                                       .is_shaped = operation.descends ||
                                                    operation.shape != wire::RangeShape::records,
                                       .receipt = receipt,
-                                      .weak = operation.is_weak && !operation.is_linearizable});
+                                      .weak = is_page_weak(operation, parts_.outbox)});
   release(id, operation);
 }
 

@@ -260,6 +260,7 @@ void add_ranges(std::vector<SampleFrame>& out) {
   out.push_back({"remove_range", encode(removal, envelope)});
   const RemoveRangeReply progress{.removed = 4, .has_more = true, .next_sort_key = "e"};
   out.push_back({"remove_range_reply", encode(progress, envelope)});
+  out.push_back({"remove_range_reply_weak", encode(RemoveRangeReply{.weak = true}, envelope)});
 }
 
 void add_indexes(std::vector<SampleFrame>& out) {

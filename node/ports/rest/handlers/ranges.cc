@@ -282,8 +282,9 @@ void answer_removal(Exchange& exchange, const wire::RemoveRangeReply& reply) {
   JsonWriter json(body);
   json.open('{').key("deleted").number(reply.removed).key("done").truth(!reply.has_more);
   if (reply.has_more) json.key("next").bytes(reply.next_sort_key);
+  if (reply.weak) json.key("weak").truth(true);
   json.close('}');
-  exchange.respond(std::move(body));
+  exchange.respond(std::move(body), reply.weak);
 }
 
 }  // namespace
