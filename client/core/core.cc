@@ -501,8 +501,10 @@ void ClientCore::on_reply(const Links::Sent& sent, const wire::FrameHeader& head
       links_.on_done(sent.target, call->has_own_pace(), call->is_write(), now - call->sent, now);
     }
     // The node has executed the write, but has not told the session of it.
-    if (!reply && call->is_write() && reply.error().code == ErrorCode::unsupported_version)
+    if (!reply && call->is_write() && reply.error().code == ErrorCode::unsupported_version) {
+      call->is_in_doubt = true;
       reply.error().code = ErrorCode::unknown_outcome;
+    }
     if (!reply) return finish(*call, std::move(reply).error());
     ++counters_.succeeded;
     if (!options_.site.empty()) note_other_site(*reply, choice().other_site_of(sent.target.node));

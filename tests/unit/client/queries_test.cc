@@ -174,6 +174,13 @@ TEST_CASE_FIXTURE(Queries, "queries: the caller learns that the index is being b
   CHECK(cluster.requests.size() == 1);
 }
 
+TEST_CASE_FIXTURE(Queries, "queries: a page says whether it is weak") {
+  for (const bool is_weak : {false, true}) {
+    always(Answer::of(wire::FindReply{.weak = is_weak}));
+    CHECK(find().value().is_weak == is_weak);
+  }
+}
+
 TEST_CASE_FIXTURE(Queries, "queries: an older node never gets one") {
   cluster.is_old = {true, true, true};
   CHECK(refusal().code == ErrorCode::unsupported_version);

@@ -37,9 +37,10 @@ struct Ranges : Bench {
     REQUIRE(time.run_until([&out] { return out.has_value(); }));
     return *out;
   }
-  Result<client::RemovedRange> remove(const client::Range& range) {
+  Result<client::RemovedRange> remove(const client::Range& range,
+                                      const client::RemoveRangeOptions& options = {}) {
     std::optional<Result<client::RemovedRange>> out;
-    core.remove_range(range, {}, [&out](auto result) { out = std::move(result); });
+    core.remove_range(range, options, [&out](auto result) { out = std::move(result); });
     REQUIRE(time.run_until([&out] { return out.has_value(); }));
     return *out;
   }
@@ -82,6 +83,24 @@ TEST_CASE_FIXTURE(Ranges, "ranges: a scan sends its prefix, direction and shape"
   CHECK(sent.sort_key_to == "ac");
   CHECK(sent.descends);
   CHECK(sent.shape == RangeShape::count);
+}
+
+TEST_CASE_FIXTURE(Ranges, "ranges: a page says whether it is weak") {
+  for (const bool is_weak : {false, true}) {
+    always(Answer::of(wire::ScanReply{.weak = is_weak}));
+    CHECK(page({"words", "k"}, {}).value().is_weak == is_weak);
+  }
+}
+
+TEST_CASE_FIXTURE(Ranges, "ranges: a session's write without a receipt has an unknown outcome") {
+  const client::Session session = client::Session::begin();
+  always(Answer::of(wire::RemoveRangeReply{}));
+  CHECK(code_of(remove({"words", "k"}, {.session = session})) == ErrorCode::unknown_outcome);
+  always(Answer::of(wire::PutReply{}));
+  CHECK(code_of(put("k", "v", {.session = session})) == ErrorCode::unknown_outcome);
+  always(Answer::of(wire::ScanReply{}));
+  CHECK(code_of(page({"words", "k"}, {.session = session})) == ErrorCode::unsupported_version);
+  CHECK(cluster.requests.size() == 3);
 }
 
 TEST_CASE_FIXTURE(Ranges, "ranges: some requests need a partition key") {
