@@ -148,6 +148,8 @@ void WritesInDoubt::on_failed(Call& call, Error& error, ChangeNumbers& changes) 
   auto& write = std::get<WriteCall>(call.request);
   const bool is_first = write.id.low == 1 && !write.named.is_retry;
   if (is_first && !call.is_in_doubt) return;
+  // The register has answered for all attempts. An equal write must not get this answer again.
+  if (call.change != 0 && error.code == ErrorCode::condition_failed) return;
   if (names_ != nullptr) names_->give_back(write.named.taken, true);
   Entry entry{.id = write.id,
               .window = call.window,

@@ -135,6 +135,13 @@ TEST_CASE("a repeated write keeps the number of its change while the register re
     REQUIRE(put("other"));
     CHECK(last().id != first);
   }
+  SUBCASE("its condition fails") {
+    bench.cluster.answer = [](const Request&) {
+      return Answer::error(ErrorCode::condition_failed);
+    };
+    CHECK(put("v").error().code == ErrorCode::condition_failed);
+    bench.cluster.answer = [](const Request&) { return applied(); };
+  }
   SUBCASE("too late") {
     bench.time.pass(limits::register_outcome_kept);
     bench.cluster.answer = [](const Request&) { return Answer::error(ErrorCode::unknown_outcome); };
