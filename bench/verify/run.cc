@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
+#include <optional>
 #include <thread>
 
 #include <fmt/format.h>
@@ -141,8 +142,15 @@ class Run {
 Result<History> record(Settings settings, const Say& say, std::atomic<bool>& interrupted) {
   say("--random-seed " + std::to_string(settings.seed));
   if (!settings.local) return Run(settings, nullptr, say, interrupted).record();
-  LocalNodes local(*settings.local);
-  const auto created = local.create();
+  std::optional<LocalNodes> nodes;
+  auto created = nodes.emplace(*settings.local).create();
+  // The nodes of release 0.2 end at once, and name this section of their settings as unknown.
+  if (!created && settings.local->has_http && created.error().message.contains("[http]")) {
+    say("these nodes have no HTTP port, so all clients use the SDK");
+    settings.local->has_http = false;
+    created = nodes.emplace(*settings.local).create();
+  }
+  LocalNodes& local = *nodes;
   if (!local.folder().empty())
     say("the nodes' settings, data and logs: " + local.folder().string());
   if (!created) return fail(ErrorCode::refused, created.error().message);

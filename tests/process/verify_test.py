@@ -8,6 +8,7 @@ import subprocess
 import tempfile
 import unittest
 
+import releases
 import side_by_side
 from cluster import BUILD, PATIENCE, SLOWNESS, Cluster, run, wait_until
 from ports import free_ports
@@ -102,6 +103,16 @@ class SoundNodes(Verifying):
         code, _, errors = run([*VERIFY, "--judge", history])
         self.assertEqual(code, 2)
         self.assertIn("cut off", errors)
+
+    def test_nodes_without_an_http_port(self):
+        try:
+            old = releases.node_of(releases.LAST_OF_0_2)
+        except SystemExit:
+            self.skipTest("the history of git lacks release 0.2")
+        report = self.verify(*self.local, "--nodes=3", "--node", old, "--faults=none", DEADLINE,
+                             f"--duration={3 * SLOWNESS}s", "--workloads=linearizable", code=0)
+        self.assertEqual(list(report["checked"]["ports"]), ["native"])
+        self.assert_nothing_is_left()
 
     def test_a_node_that_exits_is_a_violation(self):
         process = self.start(*self.local, "--nodes=3", "--workloads=siblings")
