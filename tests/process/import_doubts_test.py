@@ -2,6 +2,7 @@
 deletes the key, and the command must not bring it back."""
 
 import json
+import socket
 import socketserver
 import subprocess
 import threading
@@ -143,6 +144,19 @@ class DeletedInBetween(WithRedis):
             for case, run in [(case, pool.submit(*case)) for case in cases]:
                 with self.subTest(case[1:]):
                     run.result()
+
+
+class BehindAFirewall(WithRedis):
+    def test_a_linearizable_database_needs_only_the_redis_port(self):
+        silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        self.cluster = self.enterContext(with_merging(peers=1, partitions=16))
+        with open(self.cluster.peers[0].config, "a", encoding="utf-8") as config:
+            config.write('[advertise]\nclient = "%s:%d"\n' % silent.getsockname())
+        self.cluster.start()
+        # The command would not end in time if each batch waited for its deadline.
+        self.theirs().mset({n: n for n in range(1000)})
+        counts, _ = self.imports(self.url, "--in-flight=2", DEADLINE)
+        self.assertEqual(counts, {"imported": 1000})
 
 
 if __name__ == "__main__":

@@ -13,6 +13,9 @@
 namespace coterie::tool {
 namespace {
 
+/// After reads that have failed, note() pauses this many times as long as they took.
+constexpr int pause_per_failed_read = 20;
+
 /// Starts a read of one record, and of the revision of its register. `take` runs only on success.
 template <class Take>
 void read_revisions(client::Client& client, const client::Key& key, Take take) {
@@ -38,6 +41,7 @@ std::vector<Bytes> KeyRevisions::registers_of(BytesView key) const {
 void KeyRevisions::note(std::span<const redis::Saved> keys) {
   before_.clear();
   noted_ = SystemClock().now();
+  if (noted_ < next_try_) return;
   std::set<Bytes> names;
   for (const redis::Saved& saved : keys) {
     for (Bytes& name : registers_of(saved.key)) names.insert(std::move(name));
@@ -47,6 +51,10 @@ void KeyRevisions::note(std::span<const redis::Saved> keys) {
                    [this, &name](std::uint64_t now, std::uint64_t) { before_[name] = now; });
   }
   client_.run_until_idle();
+  // Behind a firewall or NAT, only the Redis ports may be open. Not every batch must wait then.
+  has_read_all_ |= before_.size() == names.size();
+  const Instant ended = SystemClock().now();
+  if (!has_read_all_) next_try_ = ended + pause_per_failed_read * (ended - noted_);
 }
 
 /// Keys that share a register explain its changes: the head of a key has the revision of its last

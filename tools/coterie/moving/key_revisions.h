@@ -24,7 +24,8 @@ class KeyRevisions {
   KeyRevisions(client::Client& client, std::string bucket, KeyLayout layout)
       : client_(client), bucket_(std::move(bucket)), layout_(layout) {}
 
-  /// Notes the revisions. Call it before the keys are written.
+  /// Notes the revisions. Call it before the keys are written. While the native ports have never
+  /// answered all its reads, most calls note nothing.
   void note(std::span<const redis::Saved> keys);
   /// Takes the same keys. Returns true for each one that has certainly not been written since
   /// note(). Call it when the commands can no longer run.
@@ -38,6 +39,8 @@ class KeyRevisions {
   KeyLayout layout_;
   std::map<Bytes, std::uint64_t> before_;  // by partition key; it lacks those that were not read
   Instant noted_;
+  bool has_read_all_ = false;  // true if one call of note() has had all answers
+  Instant next_try_;
 };
 
 }  // namespace coterie::tool
