@@ -333,7 +333,8 @@ void RetryingClient::choose_repeat(Pending& pending) {
     return;
   }
   pending.repeat = Repeat::by_id;
-  if (!pending.may_have_name || router.stays_here(*bucket, put.key.partition_key)) return;
+  pending.stays_here = router.stays_here(*bucket, put.key.partition_key);
+  if (pending.stays_here || !pending.may_have_name) return;
   if (const auto taken = write_names().take(put.key, bucket->resolver, parts_.service.wall_now())) {
     pending.repeat = Repeat::by_name;
     pending.taken = *taken;
@@ -361,7 +362,9 @@ void RetryingClient::name_attempt(wire::Put& put, Pending& pending, Duration pat
     if (put.lane != 0) put.id.high = pending.name.request_high();
   } else if (pending.repeat == Repeat::by_id && pending.may_have_run) {
     put.id = pending.put_id;
-    put.is_retry = true;
+    // This node's coordinator knows whether the first attempt has reached it. No other one does.
+    put.is_retry = !pending.stays_here;
+    put.age_ms = std::max(whole_ms(parts_.clock.now() - pending.began), 1U);
   }
   pending.put_id = put.id;
   WriteWindow& window = pending.window;

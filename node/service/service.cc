@@ -375,7 +375,12 @@ bool Service::is_ours(const Incoming& in, const Place& place, const Request& req
 template <class Request>
 void Service::forward(const Incoming& in, Place place, Request request) {
   if constexpr (std::is_same_v<Request, wire::Put>) {
-    // Another owner never runs a retry, but confirms it if it has the value.
+    // The first attempt may have run on any shard of this node. Another owner never runs a retry,
+    // but confirms it if it has the value.
+    if (request.age_ms != 0 && request.repetition == 0 && router_.are_names_known() &&
+        !forwards_.has_passed_on(request.id)) {
+      request.is_retry = true;
+    }
     if (!request.is_retry && parts_.coordinator.remembers(request.id, now())) {
       return refuse(in, {.code = ErrorCode::unknown_outcome,
                          .message = "this node began the write, but does not own the key any more; "

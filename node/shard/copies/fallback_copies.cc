@@ -137,7 +137,8 @@ Result<coordinator::LocalMinted> FallbackCopies::mint(const wire::ReplicaScope& 
     redraw(scope.partition);
   }
   // A fallback does not know what the owners have purged.
-  const Timestamp forgotten{copy.generation().value == 0 ? 0 : UINT64_MAX};
+  const Timestamp forgotten{copy.generation().value == 0 && !may_lag(scope.partition) ? 0
+                                                                                      : UINT64_MAX};
   auto minted = replica::mint(copy, hybrid_clock_, put.key, local, mint_request(put, 0, forgotten));
   if (!minted) return std::unexpected(minted.error());
   LogPosition position = held->rests_on;

@@ -381,6 +381,18 @@ TEST_CASE("a forwarded put keeps its name in a repetition, and the next put gets
   CHECK(wire::decode<wire::Put>(retry)->id == wire::decode<wire::Put>(unnamed)->id);
 }
 
+TEST_CASE("a retry that this node has not forwarded before may not run at another owner") {
+  LocalWorld world(5);
+  world.upgrade();
+  const std::string name =
+      world.key_where([&](PartitionId id) { return !world.epoch->owns(node_id(1), id); });
+  wire::Put retry = world.put(name, "v");
+  retry.age_ms = 5;
+  world.hear(world.client, retry);
+  const Bytes forwarded = world.refuse_put({.code = ErrorCode::unknown_outcome});
+  CHECK(wire::decode<wire::Put>(forwarded)->is_retry);
+}
+
 TEST_CASE("a change of a register is refused after its window, when its answer may be forgotten") {
   LocalWorld sender(5);
   sender.make_linearizable();
