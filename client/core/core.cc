@@ -83,6 +83,7 @@ void ClientCore::fail_all() {
   for (const auto id : ids) {
     Call& call = *calls_.find(id);
     ++counters_.failed;
+    if (error.reason == ErrorReason::not_repeatable) call.is_in_doubt = true;
     if (call.is_write()) ++counters_.in_doubt;
     if (call.state == Call::State::sent) call.is_in_doubt = true;
     fail_with(take_out(call), closed_error());
@@ -157,6 +158,7 @@ void ClientCore::start(Call::Request request, std::optional<std::chrono::millise
   ++counters_.calls;
   if (is_ending_ && !is_goodbye(request)) {
     ++counters_.failed;
+    if (error.reason == ErrorReason::not_repeatable) call.is_in_doubt = true;
     return fail_with(std::move(request), closed_error());
   }
   budget_.on_call();
@@ -305,6 +307,7 @@ void ClientCore::expire(Call& call) {
 
 void ClientCore::finish(Call& call, Error error) {
   ++counters_.failed;
+  if (error.reason == ErrorReason::not_repeatable) call.is_in_doubt = true;
   in_doubt_.on_failed(call, error, changes_);
   error = with_outcome(call, causes_.explain(call, std::move(error)));
   if (error.code == ErrorCode::unknown_outcome) ++counters_.in_doubt;
@@ -522,10 +525,8 @@ void ClientCore::on_failure(Call& call, Error error, bool was_sent) {
              .message = "the nodes' clocks differ too much to repeat the write safely",
              .reason = ErrorReason::not_repeatable};
   }
-  if (error.reason == ErrorReason::not_repeatable && executed(error.code) == Executed::unknown) {
-    call.is_in_doubt = true;
+  if (error.reason == ErrorReason::not_repeatable && executed(error.code) == Executed::unknown)
     return finish(call, std::move(error));
-  }
   if (was_sent && must_query_later(call, error)) return finish(call, std::move(error));
   // A rate limit says nothing about the node, which goes on serving other buckets.
   const bool is_limited = is_over_rate_limit(error);

@@ -127,7 +127,7 @@ void WritesInDoubt::on_send(Call& call, const Bucket& bucket, const Ring& ring, 
 }
 
 bool WritesInDoubt::drops_name(Call& call, const Error& error) {
-  if (error.reason != ErrorReason::not_repeatable || executed(error.code) != Executed::no ||
+  if (error.reason != ErrorReason::not_repeatable || error.code != ErrorCode::refused ||
       !replaces_in_doubt(call)) {
     return false;
   }

@@ -67,7 +67,10 @@ Result<Attempt> judge_repetition(const Record& before, const MintRequest& reques
     return judge_against(before.siblings.front(), request);
   }
   if (request.forgotten.value >= name.stamp && !is_planted("repetition after purge")) {
-    return std::unexpected(cannot_repeat("a purge may have erased its traces"));
+    // A copy that has just started may be the only one in doubt, so the sender asks the others.
+    Error error = cannot_repeat("a purge may have erased its traces");
+    error.code = ErrorCode::unsure;
+    return std::unexpected(error);
   }
   if (is_far_ahead({name.stamp}, request.now)) {
     return std::unexpected(cannot_repeat("its sender's clock is ahead"));

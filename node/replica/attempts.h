@@ -24,7 +24,8 @@ enum class Attempt : std::uint8_t {
 /// - invalid_argument: the name is malformed.
 /// - expired: a first attempt has come after a later one.
 /// - refused, with the reason `not_repeatable`: the first attempt must come without a name.
-/// - unknown_outcome, with that reason: this copy cannot tell whether the write was executed.
+/// - unsure, with that reason: this copy cannot tell whether the write was executed.
+/// - unknown_outcome, with that reason: no other copy can tell it either.
 [[nodiscard]] Result<Attempt> judge_attempt(const Record& before, const MintRequest& request,
                                             Timestamp repeated_at);
 

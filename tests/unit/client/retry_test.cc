@@ -385,6 +385,28 @@ TEST_CASE("an equal write repeats one in doubt under its name, until a node cann
   CHECK(sent[4].put().stamp == 0);
 }
 
+TEST_CASE("a repetition asks another owner if one cannot know, and is in doubt if none can") {
+  for (const std::size_t refusals : {1U, 99U}) {
+    Bench bench;
+    bench.cluster.member_features = wire::own_features;
+    const auto& sent = bench.cluster.requests;
+    bench.cluster.answer = [&sent, refusals](const Request&) {
+      if (sent.size() == 1) return Answer::silence();
+      if (sent.size() > 1 + refusals) return Answer::of(wire::PutReply{});
+      return Answer::of(
+          wire::ErrorReply{.code = ErrorCode::unsure, .reason = ErrorReason::not_repeatable});
+    };
+    REQUIRE_FALSE(bench.put("k", "v", {.deadline = 100ms, .replaces_in_doubt = true}));
+    const auto again = bench.put("k", "v", {.replaces_in_doubt = true});
+    REQUIRE(sent.size() >= 3);
+    CHECK((sent[2].node != sent[1].node && sent[2].put().repetition == 1));
+    REQUIRE(again.has_value() == (refusals == 1));
+    if (again) continue;
+    CHECK(again.error().code == ErrorCode::unknown_outcome);
+    CHECK(again.error().reason == ErrorReason::not_repeatable);
+  }
+}
+
 TEST_CASE("a write that replaces one in doubt is not executed twice either") {
   Bench bench;
   bench.cluster.member_features = wire::own_features;

@@ -318,7 +318,7 @@ TEST_CASE("a purge trims many traces, and says which stamps it has forgotten") {
     return judge(owner.record(), request);
   };
   CHECK(repeat(last, stamp) == Attempt::done);  // its value is still there
-  CHECK(is_unrepeatable(repeat(1, stamp), ErrorCode::unknown_outcome));
+  CHECK(is_unrepeatable(repeat(1, stamp), ErrorCode::unsure));
   CHECK(repeat(1, stamp + stamp_step) == Attempt::repetition);
 }
 
