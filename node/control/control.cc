@@ -175,9 +175,13 @@ Control::Control(Environment environment, Options options, Random random, OnView
       decisions_({env_.timers, env_.log, calls_, voting_, members_, restore_,
                   std::bind_front(&Control::learn, this)},
                  random.fork()),
-      fetcher_(
-          {env_.log, calls_, members_,
-           [this](const auto& epoch) { learn(epoch, [this] { restore_.seek_missed_epoch(); }); }}),
+      fetcher_({env_.log, calls_, members_,
+                [this](const auto& epoch, EpochLog::Adopted then) {
+                  learn(epoch, [this, done = std::move(then)]() mutable {
+                    done();
+                    restore_.seek_missed_epoch();
+                  });
+                }}),
       changes_({env_.clock, env_.timers, env_.log, calls_, members_, decisions_},
                options_.identity.shards),
       survey_(

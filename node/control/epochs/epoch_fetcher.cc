@@ -1,6 +1,8 @@
 #include "node/control/epochs/epoch_fetcher.h"
 
+#include <algorithm>
 #include <chrono>
+#include <memory>
 #include <utility>
 
 #include "ring/epoch_codec.h"
@@ -22,9 +24,10 @@ void EpochFetcher::fetch(const Address& from) {
   is_fetching_ = true;
   const auto make = [this](std::uint64_t id) {
     const auto& epoch = seams_.members.epoch();
-    return wire::encode(
-        wire::EpochFetch{.have = epoch == nullptr ? EpochNumber{} : epoch->number()},
-        {.request_id = id});
+    // Shards ask again and again until they have the epoch. Its copies must not pile up while it
+    // is being stored.
+    const EpochNumber have = std::max(storing_, epoch == nullptr ? EpochNumber{} : epoch->number());
+    return wire::encode(wire::EpochFetch{.have = have}, {.request_id = id});
   };
   seams_.calls.call(from, make, fetch_patience, [this, from](auto reply) {
     is_fetching_ = false;
@@ -36,7 +39,11 @@ void EpochFetcher::fetch(const Address& from) {
       seams_.log.warn("epochs", from.text() + " sent an invalid epoch: " + epoch.error().message);
       return;
     }
-    seams_.learn(std::make_shared<const Epoch>(*std::move(epoch)));
+    storing_ = epoch->number();
+    const auto fetched = std::make_shared<const Epoch>(*std::move(epoch));
+    seams_.learn(fetched, [this, number = storing_] {
+      if (storing_ == number) storing_ = {};
+    });
   });
 }
 

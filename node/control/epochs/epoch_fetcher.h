@@ -1,13 +1,13 @@
 #pragma once
 
-#include <functional>
-#include <memory>
+#include <utility>
 
 #include "base/address.h"
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/log.h"
 #include "base/wire/codec.h"
+#include "node/control/epochs/epoch_log.h"
 #include "node/control/members/calls.h"
 #include "node/control/members/membership.h"
 #include "ring/epoch.h"
@@ -23,7 +23,7 @@ class EpochFetcher {
     Calls& calls;
     const Membership& members;
     /// Called with each epoch that was fetched.
-    std::function<void(const std::shared_ptr<const Epoch>&)> learn;
+    EpochLog::Adopt learn;
   };
   explicit EpochFetcher(Seams seams) : seams_(std::move(seams)) {}
 
@@ -42,6 +42,7 @@ class EpochFetcher {
   Seams seams_;
   bool has_started_ = false;
   bool is_fetching_ = false;
+  EpochNumber storing_;  // the fetched epoch that is being stored, or zero
 };
 
 }  // namespace coterie
