@@ -5,6 +5,7 @@
 #include <atomic>
 #include <cstdint>
 #include <ctime>
+#include <string>
 
 #include "base/env/mailbox.h"
 #include "base/instant.h"
@@ -13,8 +14,20 @@ namespace coterie {
 
 enum class LoopState : std::uint8_t {
   answers,
-  busy,     ///< it does not answer, but its thread computes or waits for a core
+  busy,     ///< it does not answer, but its thread computes, gets pages, or waits for a core
   blocked,  ///< it does not answer, and its thread sleeps in the kernel
+};
+
+/// What the kernel says about a thread.
+struct ThreadUse {
+  Duration cpu_time{};
+  std::uint64_t major_faults = 0;  ///< how often it has got a page from a disk
+  bool is_runnable = false;
+
+  /// `stat` is the content of /proc/self/task/ID/stat.
+  [[nodiscard]] static ThreadUse parse(const std::string& stat, Duration cpu_time);
+  /// Returns the state of a loop that has not answered since `before`, about a second ago.
+  [[nodiscard]] LoopState state_since(const ThreadUse& before) const;
 };
 
 /// Finds out from another thread what an event loop is doing. It must outlive the loop's thread.
@@ -26,13 +39,12 @@ class LoopCheck {
   [[nodiscard]] LoopState poll(Mailbox& loop);
 
  private:
-  [[nodiscard]] Duration cpu_time() const;
-  [[nodiscard]] bool is_runnable() const;
+  [[nodiscard]] ThreadUse measure() const;
 
   clockid_t cpu_clock_{};
   std::atomic<pid_t> thread_ = 0;  // 0 before attach()
   std::atomic<bool> is_asked_ = false;
-  Duration cpu_time_{};  // at the last check
+  ThreadUse use_;  // at the last check
 };
 
 }  // namespace coterie

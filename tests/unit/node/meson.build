@@ -43,6 +43,7 @@ test('unit node', unit_node, suite: 'unit')
 
 # This test has threads, for the thread sanitizer.
 test('unit node threads', executable('unit_node_threads', 'process/shard_thread_test.cc', 'process/log_file_test.cc',
+  'process/loop_check_test.cc',
   implicit_include_directories: false, override_options: unit_options,
   dependencies: [unit_main, node, sim_env, storage_fakes]), suite: ['unit', 'tsan'])
 
