@@ -1,6 +1,8 @@
 #include "base/env/posix/open_sockets.h"
 
 #include <sys/socket.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 namespace coterie {
 
@@ -21,7 +23,9 @@ void OpenSockets::reset_all() {
   nowhere.sa_family = AF_UNSPEC;
   const std::scoped_lock lock(mutex_);
   for (const int socket : sockets_) {
-    if (::connect(socket, &nowhere, sizeof nowhere) != 0) ::shutdown(socket, SHUT_RDWR);
+    // TSan takes connect() for the making of a socket, and would report the loop's next use of it.
+    if (::syscall(SYS_connect, socket, &nowhere, sizeof nowhere) != 0)
+      ::shutdown(socket, SHUT_RDWR);
   }
 }
 
