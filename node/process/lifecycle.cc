@@ -155,9 +155,14 @@ void Lifecycle::on_shard_opened(ShardIndex shard, const Result<OwnLog>& result) 
     return;
   }
   control_.note_log(shard, *result);
-  if (is_stopping_ || ++shards_opened_ < options_.identity.shards) return;
-  if (parts_.on_shards_opened) parts_.on_shards_opened();
-  begin_shards();
+  if (is_stopping_) return;
+  const auto count = [this] {
+    ++shards_opened_;
+    begin_shards();
+  };
+  const bool is_last = shards_opened_ + 1U == options_.identity.shards;
+  if (is_last && parts_.on_shards_opened) return parts_.on_shards_opened(count);
+  count();
 }
 
 void Lifecycle::on_compared() {
@@ -540,7 +545,8 @@ void Lifecycle::on_restored(const Error& why) {
   // call stack.
   const bool posted = parts_.mailbox.post([this] {
     parts_.shards.drop();
-    stage_ = Stage::none;
+    // drop() has cancelled the callback of end_shards(), for which finish() may be waiting.
+    if (std::exchange(stage_, Stage::none) == Stage::ending) is_finished_ = false;
     finish();
   });
   check(posted, "a node that must end can tell itself so");

@@ -57,8 +57,8 @@ class Lifecycle final : public Mesh {
     /// disk space. May be left empty.
     std::function<void()> look_at_machine = {};
     /// Called when all shards have opened their data, which proves that the storage key is right.
-    /// May be left empty.
-    std::function<void()> on_shards_opened = {};
+    /// The shards begin only when it has called its argument. May be left empty.
+    std::function<void(std::function<void()>)> on_shards_opened = {};
     /// Returns why the node is not ready although its shards serve, or an empty string. May be left
     /// empty.
     std::function<std::string()> obstacle = {};

@@ -153,7 +153,13 @@ Lifecycle::Parts Node::lifecycle_parts() {
       .close_doors = [this] { listeners_.close_to_shards(); },
       .exit = [this] { loop_.stop(); },
       .look_at_machine = [this] { look_at_machine(); },
-      .on_shards_opened = [this] { reseal_secret_files(*files_, config().storage.keys, log_); },
+      .on_shards_opened =
+          [this](std::function<void()> done) {
+            // The worker may be writing the gossip keys, so no other thread may touch their file.
+            worker_.submit([&files = *files_, keys = config().storage.keys,
+                            &log = log_] { reseal_secret_files(files, keys, log); },
+                           std::move(done));
+          },
       .obstacle = [this] { return obstacle_ ? obstacle_() : ""; },
       .disk_free =
           [this](std::function<void(std::uint64_t)> done) {
