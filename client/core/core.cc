@@ -83,7 +83,6 @@ void ClientCore::fail_all() {
   for (const auto id : ids) {
     Call& call = *calls_.find(id);
     ++counters_.failed;
-    if (error.reason == ErrorReason::not_repeatable) call.is_in_doubt = true;
     if (call.is_write()) ++counters_.in_doubt;
     if (call.state == Call::State::sent) call.is_in_doubt = true;
     fail_with(take_out(call), closed_error());
@@ -158,7 +157,6 @@ void ClientCore::start(Call::Request request, std::optional<std::chrono::millise
   ++counters_.calls;
   if (is_ending_ && !is_goodbye(request)) {
     ++counters_.failed;
-    if (error.reason == ErrorReason::not_repeatable) call.is_in_doubt = true;
     return fail_with(std::move(request), closed_error());
   }
   budget_.on_call();

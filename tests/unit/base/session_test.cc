@@ -178,8 +178,8 @@ TEST_CASE("a token that has lost its end or its start is refused, wherever the c
     const std::string start = token.substr(0, size);
     CHECK(is_refused(start));
     CHECK(is_refused(token.substr(size)));
-    CHECK(is_refused(other + "." + start));
-    CHECK(is_refused(start + "." + other));
+    CHECK(is_refused(std::string(other).append(".").append(start)));
+    CHECK(is_refused(std::string(start).append(".").append(other)));
   }
 }
 
