@@ -269,6 +269,7 @@ OLD_NAMES = "tests/tidy/old_names.txt"
 
 # File -> why it may branch on an error's message. For old nodes, see base/wire/error_texts.h.
 MESSAGE_READERS = {
+    "bench/verify/run.cc": "the message quotes the log of a released node, which cannot change",
     "tools/coterie/changes/query.cc": "SQLite has no code for malformed JSON",
     "tools/coterie/moving/run_moving.cc": "the message quotes the error code of a Redis server",
     "tools/coterie/moving/value_parts.cc": "the message is the answer of a Redis server",
