@@ -137,7 +137,8 @@ void HeldCopies::redraw(replica::PartitionCopy& copy) {
 
 std::unexpected<Error> HeldCopies::damaged(replica::PartitionCopy& copy, BytesView key,
                                            const Error& error) {
-  if (error.code == ErrorCode::corrupt || error.code == ErrorCode::unsure) {
+  if (error.code == ErrorCode::corrupt ||
+      (error.code == ErrorCode::unsure && error.reason != ErrorReason::not_repeatable)) {
     ++counters_.damaged_records;
     redraw(copy);
     if (on_damage_) on_damage_(copy.partition(), key);

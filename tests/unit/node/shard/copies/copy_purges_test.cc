@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "base/wire/write_names.h"
 #include "storage/records/record.h"
 #include "storage/records/register.h"
 #include "tests/unit/last_words.h"
@@ -50,6 +51,22 @@ TEST_CASE("a store that forgot a record is minted over no more, unless a purge t
           (void)world.store.append(std::span(&write, 1));
           (void)world.put(key, "lost", 4);
         }).find("reflects its own dots") != std::string::npos);
+}
+
+TEST_CASE("a copy that cannot judge a repetition after a purge is not damaged") {
+  World world;
+  const Bytes key = world.key("a");
+  auto scope = world.scope(key);
+  const ActorId actor = world.purges.list({.scope = scope}, now).value().listing.actor;
+  scope.generation = Generation{1};
+  REQUIRE(world.purges.raise({.scope = scope, .purged = {}, .actor = actor}));
+  wire::Put put{.id = {.high = 1, .low = 2}, .value = "v", .repeats_after_ms = 1};
+  WriteName{.stamp = stamp_step, .lane = 7, .repetition = 1}.add_to(put);
+  const auto minted = world.copies.mint(scope, {.key = key, .put = put, .now = now}, {});
+  REQUIRE_FALSE(minted);
+  CHECK(minted.error().code == ErrorCode::unsure);
+  CHECK(minted.error().reason == ErrorReason::not_repeatable);
+  CHECK(world.purges.list({.scope = scope}, now).value().listing.actor == actor);
 }
 
 TEST_CASE("a full store drops expired values, and their absent owner does not bring them back") {
