@@ -35,6 +35,9 @@ struct Call {
   /// If true, a forwarded put fails with unknown_outcome as soon as its owner is silent, because
   /// the caller can repeat it at another owner.
   bool is_repeatable = false;
+  /// If true, a put fails with not_owner instead of going to another node, because the caller could
+  /// not repeat it safely afterwards.
+  bool must_stay = false;
   /// True if the request comes straight from a user, so that it counts towards rate limits.
   bool is_metered = false;
   /// True if a rate limit has admitted an earlier attempt or step. Only the bytes count then.

@@ -84,7 +84,7 @@ void Forwards::pass_on(coordinator::ClientHandle client, service::AnyRequest mes
                          {.code = ErrorCode::expired, .message = "the deadline has passed"});
   }
   forget_old();
-  const auto* put = std::get_if<wire::Put>(&message);
+  auto* put = std::get_if<wire::Put>(&message);
   const RequestId request = put == nullptr ? RequestId{} : put->id;
   const auto asked = puts_.find(request);
   if (asked != puts_.end()) {
@@ -93,6 +93,7 @@ void Forwards::pass_on(coordinator::ClientHandle client, service::AnyRequest mes
                                     .message = "the connection to the owner was lost"});
     }
     owners = {&asked->second.owner, 1};
+    if (put != nullptr && asked->second.is_retry) put->is_retry = true;
   } else if (puts_.size() >= limits::request_ids_a_shard) {
     return parts_.failed(
         client, {.code = ErrorCode::overloaded,
@@ -132,7 +133,7 @@ void Forwards::pass_on(coordinator::ClientHandle client, service::AnyRequest mes
     if (!request.is_zero()) {
       const Instant until = deadline + tries_end_after;
       const unsigned tries = asked == puts_.end() ? 1 : asked->second.tries + 1;
-      puts_[request] = {.owner = owner, .until = until, .tries = tries};
+      puts_[request] = {.owner = owner, .until = until, .is_retry = put->is_retry, .tries = tries};
       puts_by_end_.emplace_back(until, request);
     }
     return;

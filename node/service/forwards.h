@@ -85,6 +85,7 @@ class Forwards {
     PeerLinks::Target owner;
     Instant until;
     bool is_lost = false;  ///< whether the connection to the owner has ended since the put was sent
+    bool is_retry = false;  ///< whether the owner may only confirm the put
     unsigned tries = 1;
   };
   /// Retries a refused put at another owner. Returns false if the refusal must be returned to the

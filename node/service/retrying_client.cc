@@ -278,6 +278,7 @@ void RetryingClient::serve(std::uint64_t id, Pending& pending) {
       .followers = pending.followers,
       .is_repeatable = !pending.runs_once && pending.repeat != Repeat::by_id &&
                        pending.tries <= limits::local_put_moves,
+      .must_stay = pending.repeat == Repeat::by_id && pending.stays_here && !pending.may_have_run,
       .is_metered = !is_background_ && !call.is_patient && !call.is_exempt,
       .is_admitted = std::exchange(pending.is_admitted, true) || call.is_admitted};
   if (!pending.plain) {
@@ -333,7 +334,7 @@ void RetryingClient::choose_repeat(Pending& pending) {
     return;
   }
   pending.repeat = Repeat::by_id;
-  pending.stays_here = router.stays_here(*bucket, put.key.partition_key);
+  pending.stays_here = pending.may_stay && router.stays_here(*bucket, put.key.partition_key);
   if (pending.stays_here || !pending.may_have_name) return;
   if (const auto taken = write_names().take(put.key, bucket->resolver, parts_.service.wall_now())) {
     pending.repeat = Repeat::by_name;
@@ -419,6 +420,7 @@ void RetryingClient::on_error(std::uint64_t id, Error error) {
       error.code == ErrorCode::unavailable || executed(error.code) == Executed::unknown;
   end_turn(pending, is_timeout && pending.overloaded_until == overloaded_until_);
   note_overload(pending, error);
+  if (error.code == ErrorCode::not_owner) pending.may_stay = false;
   Call& call = pending.call;
   const Instant now = parts_.clock.now();
   const bool is_floored =

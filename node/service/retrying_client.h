@@ -85,6 +85,7 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
     WriteNames::Taken taken;   // the lane of a put with a name
     RequestId put_id;          // of the put's last attempt
     bool stays_here = false;   // true if this node was to coordinate that attempt
+    bool may_stay = true;      // false once a shard has wanted to forward the put
     bool takes_turns = false;  // true if its retries wait in turn_queue_
     bool has_turn = false;
     Instant overloaded_until = {};          // the value of overloaded_until_ when its turn began

@@ -149,7 +149,9 @@ void Service::execute(const Incoming& in, const wire::Put& put) {
   }
   if (!is_ours(in, *place, put)) return;
   // Only the shard that holds the key knows whether it has begun an earlier attempt.
-  if (parts_.store.is_too_full_for(put.value.size()) && router_.do_others_take(*place, put) &&
+  const bool is_full = put.is_delete ? parts_.store.is_too_full_for_deletes()
+                                     : parts_.store.is_too_full_for(put.value.size());
+  if (is_full && router_.do_others_take(*place, put) &&
       !parts_.coordinator.remembers(put.id, now())) {
     return forward(in, *place, put);
   }
@@ -375,6 +377,10 @@ bool Service::is_ours(const Incoming& in, const Place& place, const Request& req
 template <class Request>
 void Service::forward(const Incoming& in, Place place, Request request) {
   if constexpr (std::is_same_v<Request, wire::Put>) {
+    if (in.call.must_stay) {
+      return refuse(in, {.code = ErrorCode::not_owner,
+                         .message = "this node cannot coordinate the write; nothing was executed"});
+    }
     // The first attempt may have run on any shard of this node. Another owner never runs a retry,
     // but confirms it if it has the value.
     if (request.age_ms != 0 && request.repetition == 0 && router_.are_names_known() &&

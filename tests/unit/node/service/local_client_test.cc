@@ -388,9 +388,36 @@ TEST_CASE("a retry that this node has not forwarded before may not run at anothe
       world.key_where([&](PartitionId id) { return !world.epoch->owns(node_id(1), id); });
   wire::Put retry = world.put(name, "v");
   retry.age_ms = 5;
-  world.hear(world.client, retry);
+  for (int attempt = 0; attempt < 3; ++attempt) {
+    world.hear(world.client, retry);
+    const Bytes forwarded = world.refuse_put({.code = ErrorCode::unknown_outcome});
+    CHECK(wire::decode<wire::Put>(forwarded)->is_retry);
+  }
+}
+
+TEST_CASE("a put gets a name before it leaves an owner whose disk has just become full") {
+  LocalWorld world(3);
+  world.upgrade();
+  world.store.set_state(StoreState::read_only, "the disk is full");
+  world.write("k", "v");
+  for (int turn = 0; turn < 3; ++turn) world.timers.advance(2ms);
   const Bytes forwarded = world.refuse_put({.code = ErrorCode::unknown_outcome});
-  CHECK(wire::decode<wire::Put>(forwarded)->is_retry);
+  CHECK(wire::decode<wire::Put>(forwarded)->forwarded);
+  CHECK(wire::decode<wire::Put>(forwarded)->stamp != 0);
+}
+
+TEST_CASE("an owner with a full disk coordinates a delete itself") {
+  LocalWorld world(3);
+  world.upgrade();
+  world.store.set_state(StoreState::read_only, "the disk is full");
+  wire::Put remove = world.put("k", "");
+  remove.is_delete = true;
+  world.hear(world.client, remove);
+  world.finish();
+  CHECK(std::ranges::none_of(world.transport.sent, [](const auto& sent) {
+    return ShardWorld::kind(sent.second) == wire::Kind::put;
+  }));
+  CHECK(world.store.get(Space::records, world.key("k")).value());
 }
 
 TEST_CASE("a change of a register is refused after its window, when its answer may be forgotten") {
