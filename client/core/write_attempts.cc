@@ -160,7 +160,14 @@ void WritesInDoubt::on_failed(Call& call, Error& error, ChangeNumbers& changes) 
   if (is_change_in_doubt && call.sent - call.first_sent > register_retry_age) {
     error.reason = ErrorReason::not_repeatable;
   }
-  const bool may_repeat = (write.named.has_one_effect || is_change_in_doubt) &&
+  // A write that replaces others carries their name, and has none of its own.
+  const bool has_own_name = entry.name.stamp != 0 && (is_first || entry.name.repetition != 0);
+  const WriteName repeated{.stamp = entry.name.stamp, .lane = entry.name.lane, .repetition = 1};
+  if (call.is_in_doubt && has_own_name && repeated.is_too_old(call.window.lead_ms())) {
+    error.reason = ErrorReason::not_repeatable;
+  }
+  const bool may_have_run = call.is_in_doubt || write.named.is_retry || has_own_name;
+  const bool may_repeat = (write.named.has_one_effect || is_change_in_doubt) && may_have_run &&
                           error.reason != ErrorReason::not_repeatable &&
                           entry.name.repetition < repetitions_most;
   if (may_repeat) entry.fingerprint = fingerprint_of(write.write);
@@ -169,8 +176,6 @@ void WritesInDoubt::on_failed(Call& call, Error& error, ChangeNumbers& changes) 
     entry.first_sent = call.first_sent;
   }
   if (call.is_in_doubt) {
-    // A write that replaces others carries their name, and has none of its own.
-    const bool has_own_name = entry.name.stamp != 0 && (is_first || entry.name.repetition != 0);
     if (may_repeat && has_own_name) ++entry.name.repetition;
     // The clock of one node may be ahead, and that of another behind.
     entry.over = std::max<Instant>(entry.window.abandon(), call.sent) + 2 * limits::max_clock_skew;

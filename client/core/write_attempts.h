@@ -46,7 +46,8 @@ class WritesInDoubt {
   void on_send(Call& call, const Bucket& bucket, const Ring& ring, Random& random);
   /// Returns true if an owner has refused the call's name. The call must then be sent again.
   [[nodiscard]] bool drops_name(Call& call, const Error& error);
-  /// Gives `error` the reason `not_repeatable` if a register may have forgotten the write.
+  /// Gives `error` the reason `not_repeatable` if a register may have forgotten the write, or if
+  /// its stamp has proved to be too old.
   void on_failed(Call& call, Error& error, ChangeNumbers& changes);
   void on_ended(Call& call);
 

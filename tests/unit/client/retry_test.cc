@@ -421,6 +421,43 @@ TEST_CASE("a write that replaces one in doubt is not executed twice either") {
   CHECK((sent[2].put().is_retry && sent[2].put().id == sent[1].put().id));
 }
 
+TEST_CASE("a replacement that was refused is sent as a replacement again") {
+  Bench bench;
+  bench.cluster.member_features = wire::own_features;
+  const auto& sent = bench.cluster.requests;
+  bench.cluster.answer = [&sent](const Request&) {
+    if (sent.size() == 1) return Answer::silence();
+    if (sent.size() > 2) return Answer::of(wire::PutReply{});
+    return Answer::of(wire::ErrorReply{.code = ErrorCode::refused});
+  };
+  const client::PutOptions hasty{.deadline = 100ms, .replaces_in_doubt = true};
+  REQUIRE_FALSE(bench.put("k", "v", hasty));
+  REQUIRE(bench.put("k", "other", hasty).error().code == ErrorCode::refused);
+  REQUIRE(bench.put("k", "other", hasty));
+  REQUIRE(sent.size() == 3);
+  CHECK_FALSE(sent[2].put().is_retry);
+  CHECK((sent[2].put().repeats_after_ms != 0 && sent[2].put().repetition == 0));
+}
+
+TEST_CASE("an lww write is not repeated under a stamp that has proved to be far behind") {
+  for (const std::uint32_t behind_ms : {0U, 5000U}) {
+    Bench bench;
+    EpochContents contents = bench.cluster.epoch->contents();
+    contents.buckets[0].resolver = coterie::Resolver::lww;
+    bench.cluster.epoch = std::make_shared<const Epoch>(*Epoch::make(std::move(contents)));
+    bench.cluster.member_features = wire::own_features;
+    const auto& sent = bench.cluster.requests;
+    bench.cluster.answer = [&sent, behind_ms](const Request&) {
+      if (sent.size() > 1 || behind_ms == 0) return Answer::silence();
+      return Answer::of(wire::ErrorReply{.code = ErrorCode::expired, .retry_after_ms = behind_ms});
+    };
+    const auto put = bench.put("k", "v", {.deadline = 10s, .replaces_in_doubt = true});
+    REQUIRE(put.error().code == ErrorCode::unknown_outcome);
+    REQUIRE((sent[0].put().stamp != 0 && sent[0].put().lane == 0));
+    CHECK((put.error().reason == ErrorReason::not_repeatable) == (behind_ms == 5000));
+  }
+}
+
 TEST_CASE("a call ends with unknown_outcome exactly if it may have written") {
   using enum ErrorCode;
   struct Row {
