@@ -112,10 +112,7 @@ void Remover::send_delete(const Running& removal, const Bucket& bucket, BytesVie
     return finish(*removal, all_with(Fate::absent, *removal));
   }
   if (bucket.is_merging() && removal->sort_keys.empty()) return read_and_delete(removal, bucket);
-  if (has_expired && bucket.resolver == Resolver::lww) {
-    return delete_seen(removal, context_of_expired(key, *versions), Fate::absent);
-  }
-  delete_seen(removal, coordinator::context_of(key, *versions),
+  delete_seen(removal, context_to_remove(key, *versions, bucket.resolver),
               has_expired ? Fate::absent : Fate::evicted);
 }
 
@@ -184,7 +181,8 @@ void Remover::announce(const Removal& removal, BytesView fates) {
   listener_(removal.bucket, keys);
 }
 
-Bytes context_of_expired(BytesView key, const Record& record) {
+Bytes context_to_remove(BytesView key, const Record& record, Resolver resolver) {
+  if (resolver != Resolver::lww) return coordinator::context_of(key, record);
   return encode_context(
       key, {.seen = without_traces(record.context), .greatest = greatest_timestamp(record)});
 }

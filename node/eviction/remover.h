@@ -85,8 +85,8 @@ class Remover {
   Lifeline lifeline_;
 };
 
-/// Returns the context for the exact delete of an expired record in an lww bucket. It lacks the
-/// window of a repeated put, or the delete would also beat other writes from within that window.
-[[nodiscard]] Bytes context_of_expired(BytesView key, const Record& record);
+/// Returns the context for the exact delete of a record. In an lww bucket, it lacks the window of a
+/// repeated put, or the delete would also beat other writes from within that window.
+[[nodiscard]] Bytes context_to_remove(BytesView key, const Record& record, Resolver resolver);
 
 }  // namespace coterie::eviction

@@ -60,7 +60,8 @@ TEST_CASE("the delete of an expired repetition does not reach to the end of its 
   const Sibling value{.dot = {ActorId{1}, 1}, .timestamp = {100U << 16}, .expires_ms = 500};
   Record record = put({}, {}, value, Resolver::lww);
   record.context.add(window_trace(350));
-  const ClientContext context = decode_context("k", context_of_expired("k", record)).value();
+  const ClientContext context =
+      decode_context("k", context_to_remove("k", record, Resolver::lww)).value();
   CHECK(context.seen.covers(value.dot));
   CHECK(context.greatest == value.timestamp);
   CHECK(end_of_windows(context.seen) == Timestamp());
