@@ -77,6 +77,13 @@ class Scripted(unittest.TestCase):
         bucket = self.bucket(script, timeout=1)
         self.assertEqual((bucket.count(), bucket.delete_range("k")), (3, 4))
 
+    def test_a_weak_range_delete_warns(self):
+        answers = [{"deleted": 1, "done": False, "next": "b", "weak": True},
+                   {"deleted": 2, "done": True}]
+        bucket = self.bucket(lambda *_: (200, answers.pop(0)), timeout=10)
+        with self.assertWarnsRegex(coterie.CoterieWarning, "further records"):
+            self.assertEqual(bucket.delete_range("k"), 3)
+
     def test_a_request_after_one_in_doubt_is_not_sent_again(self):
         answer = [refusal("unknown_outcome", executed="unknown"), refusal("unavailable")]
         results, rounds = self.batch([Request.put("k", "A"), Request.put("k", "B")],

@@ -12,18 +12,17 @@
 namespace coterie::tool {
 namespace {
 
-/// Sends requests until the range is empty. `deleted` counts the records, also if a request fails.
+/// Sends requests until the range is empty. `sum` adds up their answers, also if a request fails.
 Result<void> remove_until_done(const Arguments& arguments, client::Client& client,
-                               const Interruption& interruption, std::uint64_t& deleted) {
+                               const Interruption& interruption, RemovalSum& sum) {
   const client::RemoveRangeOptions options{
       .r = arguments.r, .w = arguments.w, .sloppy = arguments.sloppy, .raw = arguments.is_raw};
-  bool has_warned = false;
   for (client::Range range = range_of(arguments); interruption.signal() == 0;) {
     auto step = client.remove_range(range, options);
     if (!step && wait_out_rate_limit(step.error(), {interruption, true, 0})) continue;
     if (!step) return std::unexpected(step.error());
-    deleted += step->removed;
-    if (step->is_weak && !std::exchange(has_warned, true)) {
+    sum.deleted += step->removed;
+    if (step->is_weak && !std::exchange(sum.is_weak, true)) {
       tell(
           "warning: some owners did not answer, and may hold further records of this range. Repeat "
           "the command when they are back");
@@ -38,15 +37,16 @@ Result<void> remove_until_done(const Arguments& arguments, client::Client& clien
 
 Exit run_remove_range(const Arguments& arguments, client::Client& client) {
   const Interruption interruption;
-  std::uint64_t deleted = 0;
-  const auto outcome = remove_until_done(arguments, client, interruption, deleted);
+  RemovalSum sum;
+  const auto outcome = remove_until_done(arguments, client, interruption, sum);
+  const std::uint64_t deleted = sum.deleted;
   if (!outcome) tell(outcome.error().message);
   if (!outcome && deleted > 0) {
     tell("at least " + grouped(deleted) + (deleted == 1 ? " record is" : " records are") +
          " deleted already. Repeat the command to delete the rest");
   }
   if (arguments.json) {
-    std::puts(removal_to_json({arguments.bucket, arguments.key}, deleted, outcome).c_str());
+    std::puts(removal_to_json({arguments.bucket, arguments.key}, sum, outcome).c_str());
   } else if (outcome) {
     std::puts(std::to_string(deleted).c_str());
   }

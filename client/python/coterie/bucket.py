@@ -6,6 +6,7 @@ import contextlib
 import dataclasses
 import os
 import socket
+import warnings
 from collections.abc import AsyncGenerator, Callable, Iterable, Iterator, Mapping
 from typing import Any, Literal, TypeVar
 
@@ -16,8 +17,8 @@ from ._encoding import (Data, Seconds, checked_context, from_json, stated, to_bo
 from ._io import now
 from ._query import Query, QueryValue as QueryValue
 from ._session import Attempts, Call, Deadline, Session
-from .errors import (ConditionFailed, Error, InvalidArgument, PartlyDeleted, RateLimited,
-                     Unavailable, invalid)
+from .errors import (ConditionFailed, CoterieWarning, Error, InvalidArgument, PartlyDeleted,
+                     RateLimited, Unavailable, invalid)
 from .feed import ChangePage, Event, Feed
 from .lock import AsyncLock
 from .records import (Changed, Deletion, Record, Resolver, Value, Written, changed_from, new_value,
@@ -237,12 +238,13 @@ class AsyncBucket:
         """Deletes the records of range(), and returns their number. Concurrent writes survive.
 
         A long range takes several requests, and each request has its own timeout. If a request
-        fails after some records were deleted, the call raises PartlyDeleted."""
+        fails after some records were deleted, the call raises PartlyDeleted. A CoterieWarning says
+        that owners which were not asked, or have not answered, may hold further records."""
         for name, bound in (("start", start), ("end", end)):
             if bound is not None and not to_bytes(bound):
                 raise invalid(f"`{name}` is empty; for a range without this bound, pass None")
         query = self._write_options | _range_query(to_bytes(key), start, end, prefix)
-        deleted, reached = 0, None
+        deleted, reached, weak = 0, None, False
         while True:
             try:
                 answer = await self._send_range(Call("DELETE", self._path + "/keys", query))
@@ -254,7 +256,11 @@ class AsyncBucket:
                 partly.deleted, partly.next = deleted, reached
                 raise partly from error
             deleted += int(answer["deleted"])
+            weak = weak or answer.get("weak", False)
             if answer["done"]:
+                if weak:
+                    warnings.warn("this range delete is weak: other owners may hold further "
+                                  "records of the range", CoterieWarning)
                 return deleted
             if reached := from_json(answer["next"]) or reached:
                 query["from"] = to_url(reached)

@@ -352,11 +352,12 @@ std::string count_to_json(const client::Key& key, std::uint64_t count) {
   return out.dump();
 }
 
-std::string removal_to_json(const client::Key& key, std::uint64_t deleted,
+std::string removal_to_json(const client::Key& key, const RemovalSum& sum,
                             const Result<void>& outcome) {
   Json out = of_key(key);
-  out["deleted"] = deleted;
+  out["deleted"] = sum.deleted;
   out["done"] = outcome.has_value();
+  if (sum.is_weak) out["weak"] = true;
   if (!outcome) out.update(Json::parse(to_json(outcome.error())));
   return out.dump(-1, ' ', false, Json::error_handler_t::replace);
 }

@@ -49,9 +49,13 @@ namespace coterie::tool {
 /// Returns the --json output of `export --count`: {"bucket","key","count"}. A whole bucket has no
 /// "key".
 [[nodiscard]] std::string count_to_json(const client::Key& key, std::uint64_t count);
-/// Returns the --json output of the delete of a range: {"bucket","key","deleted","done"}, and
-/// "error" if it has failed.
-[[nodiscard]] std::string removal_to_json(const client::Key& key, std::uint64_t deleted,
+struct RemovalSum {
+  std::uint64_t deleted = 0;
+  bool is_weak = false;
+};
+/// Returns the --json output of the delete of a range: {"bucket","key","deleted","done"}, "weak" if
+/// it is weak, and "error" if it has failed.
+[[nodiscard]] std::string removal_to_json(const client::Key& key, const RemovalSum& sum,
                                           const Result<void>& outcome);
 /// Returns the --json output of `add`, `watch` and conditional puts:
 /// {"bucket","key","found","revision","value","expires_ms"}.
