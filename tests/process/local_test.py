@@ -188,6 +188,16 @@ class Local(unittest.TestCase):
             self.assertEqual([name for name in os.listdir(data) if name.startswith(
                 ("local-password", "accounts", "gossip-keys", "epochs"))], ["epochs"])
 
+    def test_delete_removes_linked_secrets_of_a_node_without_settings(self):
+        config = pathlib.Path(self.local("start --nodes 2 --free-ports")[0]["config"])
+        self.local("stop")
+        data = (config.parent / "data").rename(self.scratch / "linked")
+        (config.parent / "data").symlink_to(data)
+        (data / "accounts").touch()
+        config.unlink()
+        self.local("delete")
+        self.assertFalse((data / "accounts").exists())
+
     def test_delete_keeps_the_files_of_another_cluster_or_program(self):
         for is_link, more in ((False, {}), (False, {"cluster": "other"}), (True, {"cluster": "b"})):
             other = pathlib.Path(tempfile.mkdtemp(dir=self.scratch))

@@ -240,6 +240,10 @@ Result<void> kill_all_local_nodes(const std::filesystem::path& cluster) {
 
 Result<void> erase_local_remains(const std::filesystem::path& cluster) {
   if (auto killed = kill_all_local_nodes(cluster); !killed) return killed;
+  std::string usual_name;  // for a node whose settings cannot be read
+  for (std::size_t number = 1; number <= local_nodes_most && usual_name.empty(); ++number) {
+    usual_name = read_local_data(node_folder(cluster, number)).cluster;
+  }
   for (std::size_t number = 1; number <= local_nodes_most; ++number) {
     const auto folder = node_folder(cluster, number);
     const auto usual = folder / local_data_folder;
@@ -247,7 +251,7 @@ Result<void> erase_local_remains(const std::filesystem::path& cluster) {
     for (const auto& data : {usual, stated.directory}) {
       std::error_code ignored;
       const bool is_own = (data == usual && !std::filesystem::is_symlink(data, ignored)) ||
-                          is_data_of(data, stated.cluster);
+                          is_data_of(data, stated.cluster.empty() ? usual_name : stated.cluster);
       if (auto erased = erase_secrets_in(data, is_own); !erased) return erased;
     }
   }
