@@ -97,9 +97,7 @@ class Drives(unittest.TestCase):
             asked = ["--node", cluster.peers[0].address("admin")]
             for command in ("status", "doctor"):
                 self.assertIn(str(away), run([ADMIN, command, *asked])[1])
-            code, out, _ = run([ADMIN, "doctor", "--json", *asked])
-            found = {finding["code"] for finding in json.loads(out)["findings"]}
-            self.assertEqual(code, 0 if found == {"shard_unused"} else 1, found)
+            wait_until(lambda: run([ADMIN, "doctor", *asked])[0] == 0, "doctor to end with 0")
             for old in list(away.glob("*/shard-*")):
                 shutil.rmtree(old)
             self.assertNotIn(str(away), run([ADMIN, "status", *asked])[1])

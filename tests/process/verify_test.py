@@ -8,10 +8,10 @@ import subprocess
 import tempfile
 import unittest
 
-import releases
 import side_by_side
 from cluster import BUILD, PATIENCE, SLOWNESS, Cluster, run, wait_until
 from ports import free_ports
+from releases import LAST_OF_0_2, node_of
 from safe_cluster import SafeCluster
 
 VERIFY = [os.path.join(BUILD, "coterie-bench"), "verify"]
@@ -106,7 +106,7 @@ class SoundNodes(Verifying):
 
     def test_nodes_without_an_http_port(self):
         try:
-            old = releases.node_of(releases.LAST_OF_0_2)
+            old = node_of(LAST_OF_0_2)
         except SystemExit:
             self.skipTest("the history of git lacks release 0.2")
         report = self.verify(*self.local, "--nodes=3", "--node", old, "--faults=none", DEADLINE,
