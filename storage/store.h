@@ -326,8 +326,6 @@ class Store {
   [[nodiscard]] virtual Backlog backlog() const = 0;
   /// Returns true if append() would refuse a new value of this size, because the disk is full.
   [[nodiscard]] virtual bool is_too_full_for(std::size_t value_bytes) const = 0;
-  /// Returns true if it would also refuse a delete, because the room for those is used up.
-  [[nodiscard]] virtual bool is_too_full_for_deletes() const { return false; }
 
   /// Marks a partition as no longer damaged after it has been repaired from its other owners. This
   /// is durable once synced() reaches the returned position. Errors: closed, io.

@@ -35,6 +35,8 @@ struct Call {
   /// If true, a forwarded put fails with unknown_outcome as soon as its owner is silent, because
   /// the caller can repeat it at another owner.
   bool is_repeatable = false;
+  /// True if the caller runs in this node, so that it cannot choose another owner itself.
+  bool is_from_port = false;
   /// If true, a put fails with not_owner instead of going to another node, because the caller could
   /// not repeat it safely afterwards.
   bool must_stay = false;

@@ -278,6 +278,7 @@ void RetryingClient::serve(std::uint64_t id, Pending& pending) {
       .followers = pending.followers,
       .is_repeatable = !pending.runs_once && pending.repeat != Repeat::by_id &&
                        pending.tries <= limits::local_put_moves,
+      .is_from_port = true,
       .must_stay = pending.repeat == Repeat::by_id && pending.stays_here && !pending.may_have_run,
       .is_metered = !is_background_ && !call.is_patient && !call.is_exempt,
       .is_admitted = std::exchange(pending.is_admitted, true) || call.is_admitted};

@@ -149,10 +149,9 @@ void Service::execute(const Incoming& in, const wire::Put& put) {
   }
   if (!is_ours(in, *place, put)) return;
   // Only the shard that holds the key knows whether it has begun an earlier attempt.
-  const bool is_full = put.is_delete ? parts_.store.is_too_full_for_deletes()
-                                     : parts_.store.is_too_full_for(put.value.size());
-  if (is_full && router_.do_others_take(*place, put) &&
-      !parts_.coordinator.remembers(put.id, now())) {
+  // A full store takes most deletes, and a client of the native port can ask another owner itself.
+  if (parts_.store.is_too_full_for(put.value.size()) && (!put.is_delete || in.call.is_from_port) &&
+      router_.do_others_take(*place, put) && !parts_.coordinator.remembers(put.id, now())) {
     return forward(in, *place, put);
   }
   auto key = stored_key(place->token, put.key);
@@ -377,17 +376,13 @@ bool Service::is_ours(const Incoming& in, const Place& place, const Request& req
 template <class Request>
 void Service::forward(const Incoming& in, Place place, Request request) {
   if constexpr (std::is_same_v<Request, wire::Put>) {
-    if (in.call.must_stay) {
-      return refuse(in, {.code = ErrorCode::not_owner,
-                         .message = "this node cannot coordinate the write; nothing was executed"});
-    }
     // The first attempt may have run on any shard of this node. Another owner never runs a retry,
     // but confirms it if it has the value.
-    if (request.age_ms != 0 && request.repetition == 0 && router_.are_names_known() &&
-        !forwards_.has_passed_on(request.id)) {
+    const bool is_new = !forwards_.has_passed_on(request.id);
+    if (is_new && request.age_ms != 0 && request.repetition == 0 && router_.are_names_known()) {
       request.is_retry = true;
     }
-    if (!request.is_retry && parts_.coordinator.remembers(request.id, now())) {
+    if (is_new && !request.is_retry && parts_.coordinator.remembers(request.id, now())) {
       return refuse(in, {.code = ErrorCode::unknown_outcome,
                          .message = "this node began the write, but does not own the key any more; "
                                     "read the key to see the result"});
@@ -396,6 +391,10 @@ void Service::forward(const Incoming& in, Place place, Request request) {
   if (auto fine = router_.prepare_forward(place, request); !fine) return refuse(in, fine.error());
   const auto client = admit(in, place, request, activity::Route::other_node);
   if (!client) return;
+  if (in.call.must_stay) {
+    return fail(*client, {.code = ErrorCode::not_owner,
+                          .message = "this node cannot coordinate the write, which has not run"});
+  }
   // A register is fastest if all its requests go to the same owner.
   forwards_.pass_on(*client, request,
                     parts_.placements.others(place.asked, !std::is_same_v<Request, wire::Apply>),
@@ -566,8 +565,8 @@ void Service::on_passed_answer(ClientHandle client, Answer answer) {
 
 void Service::fail(ClientHandle client, const Error& error) {
   const Client* found = clients_.find(client.value);
-  const bool is_dismissed = found != nullptr && found->call.followers != Followers::none &&
-                            error.code == ErrorCode::not_owner;
+  const bool is_dismissed = found != nullptr && error.code == ErrorCode::not_owner &&
+                            (found->call.followers != Followers::none || found->call.must_stay);
   if (!is_dismissed) ++counters_.failed;
   if (found == nullptr) return;
   const Error told = found->may_have_run ? in_doubt(error) : error;

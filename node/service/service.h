@@ -197,7 +197,7 @@ class Service {
     // The number of siblings of the key after a successful get or put; a missing key counts as 1. 0
     // for all other answers.
     std::size_t siblings = 0;
-    bool is_dismissed = false;  // a failed follower read; only its retry is counted
+    bool is_dismissed = false;  // the caller asks again in another way, and only that counts
     const coordinator::Waits* waits = nullptr;
   };
   struct Incoming {

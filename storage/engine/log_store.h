@@ -79,9 +79,6 @@ class LogStore final : public Store {
   [[nodiscard]] bool is_too_full_for(std::size_t value_bytes) const override {
     return health_.is_too_full_for(value_bytes);
   }
-  [[nodiscard]] bool is_too_full_for_deletes() const override {
-    return health_.is_too_full_for_deletes();
-  }
   [[nodiscard]] Result<LogPosition> clear_damage(PartitionId partition) override;
   void compact(const CompactionTurn& turn) override;
   bool cancel_compaction() override;

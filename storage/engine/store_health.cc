@@ -46,7 +46,8 @@ Result<void> StoreHealth::check_room(std::span<const Write> writes) {
     if (!write.value) continue;
     if (state_ == StoreState::read_only) {
       if (needs_room(write)) return refuse(reason_);
-      if (write.uses_reserve && is_too_full_for_deletes()) {
+      // The last part of the reserve is for the writes that certainly free space.
+      if (write.uses_reserve && table_.free_bytes() < options_.delete_room_bytes / 3) {
         return refuse("the disk is full, including most of the space that is reserved for deletes");
       }
     }

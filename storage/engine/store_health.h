@@ -40,10 +40,6 @@ class StoreHealth {
   [[nodiscard]] bool is_too_full_for(std::size_t value_bytes) const {
     return state_ == StoreState::read_only || !has_room_for({value_bytes, true});
   }
-  /// The last part of the reserve is for the writes that certainly free space.
-  [[nodiscard]] bool is_too_full_for_deletes() const {
-    return state_ == StoreState::read_only && table_.free_bytes() < options_.delete_room_bytes / 3;
-  }
   [[nodiscard]] StoreState state() const { return state_; }
   /// Returns a human-readable explanation of state(). It is empty while the store is healthy.
   [[nodiscard]] const std::string& reason() const { return reason_; }

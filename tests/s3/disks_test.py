@@ -77,6 +77,8 @@ class Disks(unittest.TestCase):
             files.put_object(Bucket="files", Key="large", Body=noise(3 * MIB))
             self.assertEqual(files.get_object(Bucket="files", Key="large")["Body"].read(),
                              noise(3 * MIB))
+            self.assertEqual(cluster.http(2, "DELETE", "default/keys/key0")[0], 204)
+            self.assertEqual(cluster.http(0, "GET", "default/keys/key0")[0], 404)
             seed = ["--seed", full.address("client")]
             self.assertEqual(run([COTERIE, "put", "native", "value", *seed])[0], 0)
             # The other owners are too few for this write, so nobody executes it.

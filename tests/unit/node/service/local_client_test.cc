@@ -406,7 +406,7 @@ TEST_CASE("a put gets a name before it leaves an owner whose disk has just becom
   CHECK(wire::decode<wire::Put>(forwarded)->stamp != 0);
 }
 
-TEST_CASE("an owner with a full disk coordinates a delete itself") {
+TEST_CASE("an owner with a full disk keeps the SDK's deletes, and forwards those of its ports") {
   LocalWorld world(3);
   world.upgrade();
   world.store.set_state(StoreState::read_only, "the disk is full");
@@ -418,6 +418,10 @@ TEST_CASE("an owner with a full disk coordinates a delete itself") {
     return ShardWorld::kind(sent.second) == wire::Kind::put;
   }));
   CHECK(world.store.get(Space::records, world.key("k")).value());
+  remove.key.partition_key = "other";
+  world.local->put(remove, [](const Result<wire::PutReply>&) {});
+  for (int turn = 0; turn < 3; ++turn) world.timers.advance(2ms);
+  CHECK(wire::decode<wire::Put>(world.refuse_put({.code = ErrorCode::refused}))->is_delete);
 }
 
 TEST_CASE("a change of a register is refused after its window, when its answer may be forgotten") {
