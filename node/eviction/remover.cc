@@ -112,7 +112,7 @@ void Remover::send_delete(const Running& removal, const Bucket& bucket, BytesVie
     return finish(*removal, all_with(Fate::absent, *removal));
   }
   if (bucket.is_merging() && removal->sort_keys.empty()) return read_and_delete(removal, bucket);
-  delete_seen(removal, context_to_remove(key, *versions, bucket.resolver),
+  delete_seen(removal, context_to_remove(key, *versions, bucket, has_expired),
               has_expired ? Fate::absent : Fate::evicted);
 }
 
@@ -181,8 +181,11 @@ void Remover::announce(const Removal& removal, BytesView fates) {
   listener_(removal.bucket, keys);
 }
 
-Bytes context_to_remove(BytesView key, const Record& record, Resolver resolver) {
-  if (resolver != Resolver::lww) return coordinator::context_of(key, record);
+Bytes context_to_remove(BytesView key, const Record& record, const Bucket& bucket,
+                        bool has_expired) {
+  if (bucket.resolver != Resolver::lww || (!has_expired && bucket.eviction == Eviction::lru)) {
+    return coordinator::context_of(key, record);
+  }
   return encode_context(
       key, {.seen = without_traces(record.context), .greatest = greatest_timestamp(record)});
 }

@@ -86,7 +86,9 @@ class Remover {
 };
 
 /// Returns the context for the exact delete of a record. In an lww bucket, it lacks the window of a
-/// repeated put, or the delete would also beat other writes from within that window.
-[[nodiscard]] Bytes context_to_remove(BytesView key, const Record& record, Resolver resolver);
+/// repeated put, or the delete would also beat other writes from within that window. Only `lru`
+/// may delete those, too.
+[[nodiscard]] Bytes context_to_remove(BytesView key, const Record& record, const Bucket& bucket,
+                                      bool has_expired);
 
 }  // namespace coterie::eviction

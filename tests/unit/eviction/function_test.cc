@@ -56,15 +56,23 @@ TEST_CASE("the context of expired siblings covers none that lives or has only ju
   CHECK(expired_siblings(record, WallTime()).is_empty());
 }
 
-TEST_CASE("the delete of an expired repetition does not reach to the end of its window") {
+TEST_CASE("only an eviction by lru reaches to the end of a repetition's window") {
   const Sibling value{.dot = {ActorId{1}, 1}, .timestamp = {100U << 16}, .expires_ms = 500};
   Record record = put({}, {}, value, Resolver::lww);
   record.context.add(window_trace(350));
-  const ClientContext context =
-      decode_context("k", context_to_remove("k", record, Resolver::lww)).value();
-  CHECK(context.seen.covers(value.dot));
-  CHECK(context.greatest == value.timestamp);
-  CHECK(end_of_windows(context.seen) == Timestamp());
+  const auto reaches = [&](Eviction eviction, bool has_expired) {
+    Bucket bucket;
+    bucket.resolver = Resolver::lww;
+    bucket.eviction = eviction;
+    const Bytes bytes = context_to_remove("k", record, bucket, has_expired);
+    const ClientContext context = decode_context("k", bytes).value();
+    CHECK(context.seen.covers(value.dot));
+    CHECK(context.greatest == value.timestamp);
+    return end_of_windows(context.seen) != Timestamp();
+  };
+  CHECK(reaches(Eviction::lru, false));
+  CHECK_FALSE(reaches(Eviction::lru, true));
+  CHECK_FALSE(reaches(Eviction::expiring, false));
 }
 
 TEST_CASE("the read before the delete of an expired merging key asks at least a majority") {
