@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <csignal>
+#include <cstdio>
 #include <fstream>
 #include <system_error>
 #include <utility>
@@ -252,6 +253,10 @@ Result<void> erase_local_remains(const std::filesystem::path& cluster) {
       std::error_code ignored;
       const bool is_own = (data == usual && !std::filesystem::is_symlink(data, ignored)) ||
                           is_data_of(data, stated.cluster.empty() ? usual_name : stated.cluster);
+      if (!is_own && usual_name.empty() && std::filesystem::exists(data / "LOCK", ignored)) {
+        std::fprintf(stderr, "the secrets in %s stay, because no settings name the cluster\n",
+                     std::filesystem::weakly_canonical(data, ignored).c_str());
+      }
       if (auto erased = erase_secrets_in(data, is_own); !erased) return erased;
     }
   }
