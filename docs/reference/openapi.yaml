@@ -8,7 +8,7 @@ info:
     - **Bytes.** In JSON, a key or a value is a string if it is UTF-8, and `{"base64": "..."}` otherwise. Requests may use either form.
     - **64-bit numbers** are decimal strings in answers. Requests may also use JSON integers.
     - **Unknown** parameters and fields of a request are errors. Answers may get further fields, which clients must ignore.
-    - **Conditions** in headers apply to one key. Other writes refuse `If-Match` and `If-None-Match: *`. Those without a condition of their own also refuse `Coterie-Context`.
+    - **Conditions** in headers apply to one key. Other writes refuse `If-Match` and `If-None-Match: *`. Writes of records without a condition of their own also refuse `Coterie-Context`.
     - **JSON bodies** may have any `Content-Type`.
     - **Retries.** Repeat a request if its error is `retryable`. If a connection breaks after a write was sent, the write may have been executed.
   license: {name: see LICENSE, url: ../../LICENSE}

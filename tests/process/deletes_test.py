@@ -109,6 +109,9 @@ class Deletes(unittest.TestCase):
             return json.loads(self.http(1, "DELETE", "lww/keys?key=empty")[1]).get("weak", False)
 
         self.assertTrue(is_weak(), "the other site may have a key of this range")
+        told = run([COTERIE, "delete", "-b", "lww", "empty", "--all", "--json", "--site", "west",
+                    "--seed", self.nodes[1]["client"]])[1]
+        self.assertTrue(json.loads(told)["weak"])
         self.local("heal")
         wait_until(lambda: self.http(1, "GET", "lww/keys/other?r=all")[0] == 404, "both sites")
         wait_until(lambda: not is_weak(), "a range delete that has asked all owners")
