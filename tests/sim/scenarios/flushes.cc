@@ -94,7 +94,8 @@ class Flushes {
   }
 
   void disturb(SimNode& victim) {
-    const std::uint64_t kind = random_.below(5);
+    const std::uint64_t kind = random_.below(6);
+    if (kind == 5 && cluster_.nodes().size() == 5) return flush_without_two();
     if (kind == 0) {
       flush(victim);
       cluster_.world().run_for(draw(random_, 0ms, 100ms));
@@ -108,6 +109,30 @@ class Flushes {
       cluster_.network().cut(other->index(), victim.config().doors.gossip, SimNetwork::Cut::drop);
       cluster_.network().cut(victim.index(), other->config().doors.gossip, SimNetwork::Cut::drop);
     }
+  }
+
+  void cut(const SimNode& from, const SimNode& to) {
+    for (const Address& port : {to.config().doors.peer, to.config().doors.gossip})
+      cluster_.network().cut(from.index(), port, SimNetwork::Cut::drop);
+  }
+
+  /// Cuts off two owners of a key. They may be its majority, while the others have the voters'.
+  void flush_without_two() {
+    const auto epoch = cluster_.epoch();
+    const BytesView key = groups.at(random_.below(groups.size()))[0];
+    std::vector<SimNode*> two =
+        cluster_.owners(epoch->partition(epoch->token(register_bucket, key)));
+    two.resize(2);
+    SimNode* flusher = nullptr;
+    for (const auto& other : cluster_.nodes()) {
+      if (std::ranges::count(two, other.get()) != 0) continue;
+      flusher = other.get();
+      for (const SimNode* late : two) {
+        cut(*other, *late);
+        cut(*late, *other);
+      }
+    }
+    flush(*flusher);
   }
 
   void change_owners(SimNode& at) {

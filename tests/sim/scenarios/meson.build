@@ -38,7 +38,7 @@ foreach bug, arguments : {
   'disputed clock': 'clock --seeds 40',
   'lww loser': 'clock --seeds 40',
   'forgotten acceptance': 'epochs --seeds 16',
-  'flush without confirmations': 'flushes --seeds 100',
+  'flush without confirmations': 'flushes --seeds 500',
   'drop hint': 'handoff --seeds 500',
   'autopilot sheds at once': 'balance --first 3 --seeds 1',
 }
