@@ -24,8 +24,9 @@ class OwnDisks:
 
 
 def fill_disk(peer):
-    """Fills the peer's disk, as another program would."""
+    """Fills the peer's disk, as another program would. Returns that program's file."""
     path = os.path.join(os.path.dirname(peer.data), "other")
     with open(path, "ab", buffering=0) as out, contextlib.suppress(OSError):
         while True:
             out.write(bytes(65536))
+    return path

@@ -147,10 +147,16 @@ class Restores(WithClusters):
 
         def backs_up_while_full():
             """A checkpoint may make some room at any time."""
-            fill_disk(old.peers[0])
+            ballast = pathlib.Path(fill_disk(old.peers[0]))
             wait_until(lambda: is_refused(noise(MIB)), "a full disk")
             wait_until(is_refused, "a full log")
-            old.admin("backup", old.path("backups"))
+            code, _, errors = old.try_admin("backup", old.path("backups"))
+            if code == 1 and "gave the snapshot up: its disk is full" in errors:
+                # A snapshot needs a checkpoint, and the last writes have left no room for one.
+                ballast.unlink()
+                wait_until(lambda: not is_refused(), "room for the checkpoint")
+                return False
+            self.assertEqual(code, 0, errors)
             return is_refused()
 
         for _ in range(2):
