@@ -198,6 +198,15 @@ class Local(unittest.TestCase):
         self.local("delete")
         self.assertFalse((data / "accounts").exists())
 
+    def test_delete_names_the_secrets_of_a_cluster_without_settings(self):
+        config = pathlib.Path(self.local("start --nodes 1 --free-ports")[0]["config"])
+        self.local("stop")
+        data = (config.parent / "data").rename(self.scratch / "linked")
+        (config.parent / "data").symlink_to(data)
+        config.unlink()
+        errors = run([ADMIN, "local", "delete", "--directory", self.directory], cwd=data)[2]
+        self.assertEqual(re.findall("the secrets in (.*) stay", errors), [str(data.resolve())])
+
     def test_delete_keeps_the_files_of_another_cluster_or_program(self):
         for is_link, more in ((False, {}), (False, {"cluster": "other"}), (True, {"cluster": "b"})):
             other = pathlib.Path(tempfile.mkdtemp(dir=self.scratch))

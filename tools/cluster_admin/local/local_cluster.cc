@@ -61,7 +61,6 @@ bool is_data_of(const std::filesystem::path& data, const std::string& cluster) {
 /// program, and is then left alone.
 Result<void> erase_secrets_in(const std::filesystem::path& data, bool is_own) {
   std::error_code error;
-  if (data.empty()) return {};
   if (!std::filesystem::exists(data / "LOCK", error)) {  // it is gone, or no node has used it
     remove_memory_secrets_of(data);
     return {};
@@ -250,6 +249,7 @@ Result<void> erase_local_remains(const std::filesystem::path& cluster) {
     const auto usual = folder / local_data_folder;
     const LocalData stated = read_local_data(folder);
     for (const auto& data : {usual, stated.directory}) {
+      if (data.empty()) continue;
       std::error_code ignored;
       const bool is_own = (data == usual && !std::filesystem::is_symlink(data, ignored)) ||
                           is_data_of(data, stated.cluster.empty() ? usual_name : stated.cluster);
