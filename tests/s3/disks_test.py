@@ -2,6 +2,7 @@
 
 import http.client
 import itertools
+import json
 import os
 import pathlib
 import unittest
@@ -29,10 +30,10 @@ class WithAllPorts(S3Cluster):
                               f'[redis]\nlisten = "{peer.address("redis")}"\n'
                               'databases = ["atomic", "lww", "merging"]\n')
 
-    def http(self, at, method, path, body=None):
+    def http(self, at, method, path, body=None, headers=None):
         link = http.client.HTTPConnection(self.peers[at].address("http"), timeout=PATIENCE)
         try:
-            link.request(method, "/v1/buckets/" + path, body)
+            link.request(method, "/v1/buckets/" + path, body, headers or {})
             answer = link.getresponse()
             return answer.status, answer.read()
         finally:
@@ -62,6 +63,7 @@ class Disks(unittest.TestCase):
             full, files = cluster.peers[2], cluster.client(at=2)
             self.addCleanup(files.close)
             files.create_bucket(Bucket="files")
+            self.assertEqual(cluster.http(0, "PUT", "default/keys/two?w=3", b"kept")[0], 204)
             fill_disk(full)
             cluster.write_until("disk_full")
             for number in range(16):
@@ -77,9 +79,12 @@ class Disks(unittest.TestCase):
             files.put_object(Bucket="files", Key="large", Body=noise(3 * MIB))
             self.assertEqual(files.get_object(Bucket="files", Key="large")["Body"].read(),
                              noise(3 * MIB))
-            self.assertEqual(cluster.http(2, "DELETE", "default/keys/key0")[0], 204)
-            self.assertEqual(cluster.http(0, "GET", "default/keys/key0")[0], 404)
             seed = ["--seed", full.address("client")]
+            # The full node lacks this sibling, so its delete would free nothing there.
+            written = run([COTERIE, "put", "two", "gone", "--blind", "--json", *seed])[1]
+            context = {"Coterie-Context": json.loads(written)["context"]}
+            self.assertEqual(cluster.http(2, "DELETE", "default/keys/two", None, context)[0], 204)
+            self.assertEqual(cluster.http(0, "GET", "default/keys/two"), (200, b"kept"))
             self.assertEqual(run([COTERIE, "put", "native", "value", *seed])[0], 0)
             # The other owners are too few for this write, so nobody executes it.
             self.assertEqual(cluster.http(2, "PUT", "default/keys/all?w=3", noise(8000))[0], 507)

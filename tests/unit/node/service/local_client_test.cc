@@ -404,6 +404,7 @@ TEST_CASE("a put gets a name before it leaves an owner whose disk has just becom
   const Bytes forwarded = world.refuse_put({.code = ErrorCode::unknown_outcome});
   CHECK(wire::decode<wire::Put>(forwarded)->forwarded);
   CHECK(wire::decode<wire::Put>(forwarded)->stamp != 0);
+  CHECK(world.shard.status().served.failed == 0);
 }
 
 TEST_CASE("an owner with a full disk keeps the SDK's deletes, and forwards those of its ports") {
