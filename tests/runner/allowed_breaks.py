@@ -33,7 +33,7 @@ BREAKS: tuple[Break, ...] = (
     Break("process s3 operations",
           "Operations.test_missing_features_are_refused_and_change_nothing",
           "200 != 'NotImplemented' : ?list-type=3", "corrects a wrong result",
-          "A signed read ignores a query word that names no operation of Amazon's."),
+          "A signed read ignores a query word or value that names no operation of Amazon's."),
     Break("process sentinel", "Sentinel.test_only_the_ready_check_of_ioredis_lacks_the_role",
           "[True, True] != [False, True]", "corrects a wrong result",
           "INFO tells ioredis the role, unless it has asked Sentinel for a replica."),

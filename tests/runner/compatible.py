@@ -33,6 +33,16 @@ EDITS = (
     ("tests/process/install_test.py",
      r'assertEqual(re.findall(r"^  ([\w-]+)", listed, re.MULTILINE), commands, name)',
      r'assertLessEqual(set(commands), set(re.findall(r"^  ([\w-]+)", listed, re.MULTILINE)))'),
+    # If a checkpoint happens to have no room, the backup rightly warns, so it is made again.
+    ("tests/s3/restore_test.py",
+     'old.admin("backup", old.path("backups"))\n            return is_refused()',
+     'code, _, errors = old.try_admin("backup", old.path("backups"))\n'
+     '            if code == 1 and "gave the snapshot up: its disk is full" in errors:\n'
+     '                pathlib.Path(old.peers[0].data).with_name("other").unlink()\n'
+     '                wait_until(lambda: not is_refused(), "room for the checkpoint")\n'
+     '                return False\n'
+     '            self.assertEqual(code, 0, errors)\n'
+     '            return is_refused()'),
     # These cases would mix the old sources with the new installation, so they do not run.
     ("tests/process/install_test.py", "def test_man_pages_have_the_options_of", "def left_out_of"),
     ("tests/process/sdk_test.py", "def test_each_header_compiles_alone", "def left_out_alone"),
