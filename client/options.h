@@ -133,7 +133,7 @@ struct PutOptions {
   /// in doubt, this client's next such write of the key waits about two seconds before its deadline
   /// begins.
   /// - If it has the same value, context and expiry, both together take effect at most once. If the
-  ///   nodes cannot ensure that, either of them fails with the reason `not_repeatable`.
+  ///   nodes cannot ensure that, the first or the second fails with the reason `not_repeatable`.
   /// - Any other write, and any write after that failure, takes the place of the first, which can
   ///   then never come back.
   ///
