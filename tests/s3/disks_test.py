@@ -79,6 +79,8 @@ class Disks(unittest.TestCase):
             files.put_object(Bucket="files", Key="large", Body=noise(3 * MIB))
             self.assertEqual(files.get_object(Bucket="files", Key="large")["Body"].read(),
                              noise(3 * MIB))
+            self.assertEqual(cluster.http(2, "DELETE", "default/keys/key0")[0], 204)
+            self.assertEqual(cluster.http(0, "GET", "default/keys/key0")[0], 404)
             seed = ["--seed", full.address("client")]
             # The full node lacks this sibling, so its delete would free nothing there.
             written = run([COTERIE, "put", "two", "gone", "--blind", "--json", *seed])[1]
