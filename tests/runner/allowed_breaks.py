@@ -23,7 +23,7 @@ BREAKS: tuple[Break, ...] = (
             "An import into an lww database writes with the SDK, so it brings no deleted key back. "
             "It learns that a write with a lost answer has run, and counts the key as imported.")
       for counted in ("existed", "failed")),
-    # These tests demand refusals of what 0.3.0 did.
+    # 0.4.0 broke what worked in 0.3.0, and these tests demand that break.
     *(Break("process http api", "Api.test_the_limit_of_a_value_holds_" + case,
             "200 != 'too_large'", "corrects a wrong result", LARGE_VALUES)
       for case in ("in_linearizable_buckets", "for_records_that_look_like_redis_data")),

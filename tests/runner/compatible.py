@@ -24,7 +24,7 @@ ABOUT_OWN_FILES = {
     "process instructions": "it compares with the counts that were recorded for that commit",
 }
 # Changes of the checkout, as (file, old text, new text). Some tests demand that the release's files
-# name all that the programs have, but a later release may add to its programs.
+# name all that the programs have, but a later release may add to its programs. Others have a race.
 EDITS = (
     # The OpenAPI file tells clients to ignore further fields of an answer.
     ("tests/rest/contract.py", '{"additionalProperties": False}', "{}"),

@@ -116,7 +116,8 @@ class Flushes {
       cluster_.network().cut(from.index(), port, SimNetwork::Cut::drop);
   }
 
-  /// Cuts off two owners of a key. They may be its majority, while the others have the voters'.
+  /// Cuts off two owners of a key. The two may be a majority of its owners, while the other three
+  /// nodes are a majority of the voters.
   void flush_without_two() {
     const auto epoch = cluster_.epoch();
     const BytesView key = groups.at(random_.below(groups.size()))[0];
