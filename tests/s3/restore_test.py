@@ -149,7 +149,7 @@ class Restores(WithClusters):
             """A checkpoint may make some room at any time."""
             ballast = pathlib.Path(fill_disk(old.peers[0]))
             wait_until(lambda: is_refused(noise(MIB)), "a full disk")
-            wait_until(is_refused, "a full log")
+            wait_until(lambda: any(is_refused() for _ in range(100)), "a full log")
             code, _, errors = old.try_admin("backup", old.path("backups"))
             if code == 1 and "gave the snapshot up: its disk is full" in errors:
                 # A snapshot needs a checkpoint, and the last writes have left no room for one.
