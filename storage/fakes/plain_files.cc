@@ -13,7 +13,8 @@ using runs::SortedCursor;
 
 class PlainCursor final : public SortedCursor {
  public:
-  explicit PlainCursor(std::span<const Item> items) : items_(items) {}
+  PlainCursor(std::span<const Item> items, std::uint64_t* entries_read)
+      : items_(items), entries_read_(entries_read) {}
 
   /// A damaged file may be out of order, which std::lower_bound does not allow.
   Found seek(BytesView key, Item& item) override {
@@ -41,16 +42,19 @@ class PlainCursor final : public SortedCursor {
   Found show(Item& item) const {
     if (at_ >= items_.size()) return Found::end;
     item = items_[at_];
+    if (entries_read_ != nullptr) ++*entries_read_;
     return Found::item;
   }
 
   std::span<const Item> items_;
+  std::uint64_t* const entries_read_;
   std::size_t at_ = 0;
 };
 
 class PlainFile final : public runs::SortedFile {
  public:
-  explicit PlainFile(Bytes content) : content_(std::move(content)) {
+  PlainFile(Bytes content, std::uint64_t* entries_read)
+      : content_(std::move(content)), entries_read_(entries_read) {
     ByteReader reader(content_);
     for (BytesView key; !(key = reader.sized()).empty();) items_.push_back({key, reader.sized()});
     // The filter is found from the end, so that it survives damage to the items, as in LMDB.
@@ -61,7 +65,7 @@ class PlainFile final : public runs::SortedFile {
   }
 
   [[nodiscard]] std::unique_ptr<SortedCursor> cursor() const override {
-    return std::make_unique<PlainCursor>(items_);
+    return std::make_unique<PlainCursor>(items_, entries_read_);
   }
 
   [[nodiscard]] bool read_filter(std::size_t offset, std::span<char> out) const override {
@@ -72,6 +76,7 @@ class PlainFile final : public runs::SortedFile {
 
  private:
   const Bytes content_;
+  std::uint64_t* const entries_read_;
   std::vector<SortedCursor::Item> items_;
   BytesView filter_;
 };
@@ -127,7 +132,7 @@ Result<std::unique_ptr<runs::SortedWriter>> PlainFiles::create(const std::string
 Result<std::shared_ptr<const runs::SortedFile>> PlainFiles::open(const std::string& path) {
   auto content = read(path);
   if (!content) return std::unexpected(std::move(content).error());
-  return std::make_shared<const PlainFile>(*std::move(content));
+  return std::make_shared<const PlainFile>(*std::move(content), entries_read_);
 }
 
 Result<runs::MainFile> PlainFiles::open_main(const std::string& path) {
@@ -137,7 +142,7 @@ Result<runs::MainFile> PlainFiles::open_main(const std::string& path) {
   runs::MainFile out{.format = reader.u16(), .position = {reader.u64()}, .parts = {}};
   for (std::size_t number = 1; number <= spaces; ++number) {
     const BytesView bytes = reader.sized();
-    const auto file = std::make_shared<const PlainFile>(Bytes(bytes));
+    const auto file = std::make_shared<const PlainFile>(Bytes(bytes), entries_read_);
     if (file->items().empty()) continue;
     out.parts.push_back({.space = static_cast<Space>(number),
                          .file = file,

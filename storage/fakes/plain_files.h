@@ -9,7 +9,9 @@ namespace coterie {
 /// empty key, the filter and its size. Opening a file reads all of it into memory.
 class PlainFiles final : public runs::SortedFiles {
  public:
-  explicit PlainFiles(FileSystem& files) : files_(files) {}
+  /// If `entries_read` is not null, it grows with each entry that a cursor reads.
+  explicit PlainFiles(FileSystem& files, std::uint64_t* entries_read = nullptr)
+      : files_(files), entries_read_(entries_read) {}
 
   [[nodiscard]] Result<std::unique_ptr<runs::SortedWriter>> create(
       const std::string& path, std::uint64_t expected_bytes) override;
@@ -23,6 +25,7 @@ class PlainFiles final : public runs::SortedFiles {
   [[nodiscard]] Result<Bytes> read(const std::string& path);
 
   FileSystem& files_;
+  std::uint64_t* const entries_read_;
 };
 
 }  // namespace coterie

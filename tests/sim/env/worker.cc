@@ -39,6 +39,7 @@ void SimWorker::run_front() {
   }
   disk_.begin_work();
   std::exchange(jobs_.front().work, nullptr)();
+  world_.entries_read() = 0;
   const Duration time = disk_.end_work();
   event_ = world_.schedule(life_, time, "work done", [this] { finish_front(); });
 }

@@ -104,7 +104,9 @@ bool SimWorld::step() {
     now_ = place.when;
     ++events_run_;
     note(life.node, event.what);
+    entries_read_ = 0;
     event.run();
+    most_read_ = std::max(most_read_, entries_read_);
     return true;
   }
   return false;

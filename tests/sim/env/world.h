@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "base/bytes.h"
@@ -91,6 +92,11 @@ class SimWorld {
   void note(NodeIndex node, std::string_view what, BytesView detail = {});
   [[nodiscard]] std::uint64_t hash() const { return hash_; }
   [[nodiscard]] std::uint64_t events_run() const { return events_run_; }
+  /// Counts the entries of tables that the current event has read. Code that may block, such as a
+  /// worker's task, sets it to 0 at its end.
+  [[nodiscard]] std::uint64_t& entries_read() { return entries_read_; }
+  /// Returns the highest entries_read() of any event since the last call.
+  [[nodiscard]] std::uint64_t take_most_read_in_a_turn() { return std::exchange(most_read_, 0); }
   /// A function that is told of every note. It helps to understand a run that failed.
   using Trace = std::function<void(Instant, NodeIndex, std::string_view what, BytesView detail)>;
   void trace(Trace trace) { trace_ = std::move(trace); }
@@ -129,6 +135,8 @@ class SimWorld {
   std::unordered_map<std::uint64_t, Event> events_;
   std::uint64_t last_event_ = 0;
   std::uint64_t events_run_ = 0;
+  std::uint64_t entries_read_ = 0;
+  std::uint64_t most_read_ = 0;
   std::uint64_t hash_;
   Trace trace_;
   std::map<std::uint64_t, std::function<void(NodeIndex, Crash)>> at_crash_;

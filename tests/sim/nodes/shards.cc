@@ -62,7 +62,7 @@ void SimShards::open(Loop& loop, ShardLifecycle::Options options, Mesh& mesh,
   if (options_.has_runs) {
     // Small files and steps, so that a crash often comes in the middle of a merge.
     auto runs =
-        RunTable::open(parts_.disk, loop.sorted_files.emplace(parts_.disk),
+        RunTable::open(parts_.disk, loop.sorted_files.emplace(parts_.disk, &world.entries_read()),
                        {.directory = std::string(table_prefix) + std::to_string(shard.value),
                         .merges = {.file_bytes = 4000, .step_bytes = 1500}});
     if (!runs) return opened(std::unexpected(runs.error()));
@@ -99,6 +99,8 @@ void SimShards::open(Loop& loop, ShardLifecycle::Options options, Mesh& mesh,
       std::move(options), random_.fork());
   if (!life) return opened(std::unexpected(life.error()));
   loop.life = *std::move(life);
+  // A shard serves nobody while it recovers.
+  world.entries_read() = 0;
   opened(loop.life->own_log());
 }
 
