@@ -97,6 +97,9 @@ struct Wanted {
   /// A range read stops early once its values add up to this many bytes. The value that reaches the
   /// limit is included.
   std::size_t bytes = limits::range_scan_bytes;
+  /// An ascending range read gives up after this many entries of the table's files. Erased and
+  /// replaced ones count, too. Only prefetches and Store::skim_some() heed this.
+  std::size_t entries = SIZE_MAX;
   Detail detail = Detail::whole;
   std::shared_ptr<const PinnedTable> pinned = {};  ///< if set, this state of the table is read
   /// True if a range read takes the last records of the range, as Store::skim_back() does.
@@ -189,7 +192,7 @@ struct StoreStatus {
   /// True while the encryption of old values waits for a record that the disk cannot read.
   bool waits_for_refill = false;
   std::uint64_t runs = 0;  // the number of sorted runs in the table
-  /// Why the table cannot merge or convert its files. Empty if it can.
+  /// Why the table cannot merge, convert or cut its files. Empty if it can.
   std::string table_trouble{};
 
   /// The size of all checkpointed data.
@@ -254,8 +257,19 @@ class Store {
 
   /// Accepts all writes as one atomic batch. get() sees them at once. They are durable when
   /// synced() reaches the returned position. May move the values out of `writes`. Errors: read_only
-  /// (nothing was accepted; see StoreState), closed (the store has stopped).
+  /// (nothing was accepted; see StoreState), closed (the store has stopped), unavailable (see
+  /// drop()).
   [[nodiscard]] virtual Result<LogPosition> append(std::span<Write> writes) = 0;
+
+  /// Erases all records of a partition, without a write for each. Reads, the Merkle tree and the
+  /// counts show the partition as empty at once. Until is_dropping() returns false, appends to it
+  /// fail with `unavailable`.
+  ///
+  /// A crash before that may leave any of the records, with a tree that counts too many. The caller
+  /// must then drop the partition again. It can note that with an earlier append, because those are
+  /// durable before a record leaves the disk. Errors: closed.
+  [[nodiscard]] virtual Result<void> drop(PartitionId partition) = 0;
+  [[nodiscard]] virtual bool is_dropping(PartitionId partition) const = 0;
 
   /// The position of the last append. Even a request that ends up changing nothing must wait for
   /// this position to be durable, because its answer may depend on unsynced writes.
@@ -284,6 +298,14 @@ class Store {
                                           BytesView to, const Visitor& visit) const {
     return scan(space, from, to, visit);
   }
+  /// Like skim() of the range of `page`, but subtracts the entries that it reads from
+  /// `page.entries`. If they are used up, it returns the key at which to go on. That key lies above
+  /// `page.key`, unless no entries were left. Otherwise it returns an empty key.
+  [[nodiscard]] virtual Result<Bytes> skim_some(Wanted& page, const Visitor& visit) const {
+    auto done = skim(page.detail, page.space, page.key, page.to, visit);
+    if (!done) return std::unexpected(std::move(done).error());
+    return Bytes();
+  }
   /// Like skim(), but visits the keys of [from, to) in descending order.
   [[nodiscard]] virtual Result<void> skim_back(Detail detail, Space space, BytesView from,
                                                BytesView to, const Visitor& visit) const = 0;
@@ -302,7 +324,7 @@ class Store {
   [[nodiscard]] virtual const PartitionTree* tree(PartitionId partition) const = 0;
   /// Sets a leaf of a partition's Merkle tree to `cell`. The caller must have computed `cell` from
   /// all records of the leaf, with no append since. The next checkpoint stores the correction.
-  /// Returns false and changes nothing if the tree's depth is not `depth`.
+  /// Returns false and changes nothing if the tree's depth is not `depth`, or during a drop().
   [[nodiscard]] virtual bool mend_leaf(PartitionId partition, unsigned depth, std::size_t leaf,
                                        const TreeCell& cell) = 0;
   [[nodiscard]] virtual StoreStatus status() const = 0;

@@ -1,11 +1,22 @@
 #include "storage/walker.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <utility>
 
 #include "base/limits.h"
+#include "base/planted.h"
 
 namespace coterie {
+namespace {
+
+void limit_entries(Wanted& page) {
+  if (page.space == Space::records && !is_planted("endless pages")) {
+    page.entries = std::min(page.entries, limits::walk_page_entries);
+  }
+}
+
+}  // namespace
 
 Result<Bytes> walk_page(const Store& store, const Wanted& page, const PageVisitor& visit) {
   Bytes next;
@@ -19,9 +30,10 @@ Result<Bytes> walk_page(const Store& store, const Wanted& page, const PageVisito
     if (answer != Visit::stop_before) next += '\0';
     return false;
   };
-  const auto done = store.skim(page.detail, page.space, page.key, page.to, take);
-  if (!done) return std::unexpected(done.error());
-  return next;
+  Wanted limited = page;
+  limit_entries(limited);
+  auto unread = store.skim_some(limited, take);
+  return unread && unread->empty() ? next : unread;
 }
 
 Walker::Walker(const Parts& parts, std::function<void()> on_wake,
@@ -45,6 +57,7 @@ void Walker::read_ahead(std::vector<Wanted> pages, std::move_only_function<void(
   if (lifeline_.is_cut()) return;
   if (pages.empty() || parts_.store.is_at_hand(pages.front().space, {})) return step();
   cancel();
+  std::ranges::for_each(pages, limit_entries);
   const Instant now = parts_.clock.now();
   const Instant until = retry_pause_ ? now + limits::request_deadline_default : Instant::max();
   auto on_read = lifeline_.guard([this, number = ++reads_] {

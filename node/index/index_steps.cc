@@ -57,12 +57,9 @@ Wanted IndexSteps::range_of_step(const KeptIndex& index) const {
             .records = is_erasing ? limits::batch_writes : limits::index_step_records,
             .detail = is_erasing ? Detail::key : Detail::whole};
   }
-  // Skip the partitions in which the bucket has no values. Expired values still count there.
   const ShardCounts* counts = parts_.store.counts();
   const auto is_barren = [&](PartitionId partition) {
-    return counts != nullptr && counts->is_counted(partition) &&
-           std::ranges::count(counts->rows(partition), progress.bucket,
-                              &ShardCounts::Row::bucket) == 0;
+    return counts != nullptr && !counts->may_have_values(partition, progress.bucket);
   };
   PartitionId first = partition_of_key(progress.next_key, partitions_);
   while (first.value + 1 < partitions_ && is_barren(first)) ++first.value;

@@ -7,6 +7,7 @@
 
 #include "base/codec.h"
 #include "base/planted.h"
+#include "storage/counts/shard_counts.h"
 #include "storage/records/record.h"
 
 namespace coterie::index {
@@ -215,6 +216,29 @@ void Indexes::confirm() {
   }
   drafted_.clear();
   if (must_save) save();
+}
+
+bool Indexes::may_have_values(PartitionId partition, BucketId bucket) const {
+  const ShardCounts* counts = store_.counts();
+  return counts == nullptr || counts->may_have_values(partition, bucket);
+}
+
+bool Indexes::may_list(PartitionId partition) const {
+  return std::ranges::any_of(
+      of_buckets_, [&](const auto& entry) { return may_have_values(partition, entry.first); });
+}
+
+void Indexes::note_drop(PartitionId partition) {
+  if (!may_list(partition)) return;
+  for (const auto& [bucket, indexes] : of_buckets_) {
+    if (!may_have_values(partition, bucket)) continue;
+    for (KeptIndex* index : indexes) {
+      if (index->progress.phase == Phase::building) index->begin_erasing();
+      index->begin_scrub();
+    }
+  }
+  save();
+  if (on_work_) on_work_();
 }
 
 void Indexes::note_unsaved(KeptIndex& index) {

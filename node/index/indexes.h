@@ -33,6 +33,16 @@ class Indexes {
   void draft(std::span<const Write> writes, std::vector<Write>& out);
   /// Call this when the store has accepted the last draft.
   void confirm();
+  [[nodiscard]] bool is_indexed(BucketId bucket) const { return of_buckets_.contains(bucket); }
+  /// Returns the highest id of all indexes, or 0. A later index has a higher id.
+  [[nodiscard]] std::uint64_t newest_id() const {
+    return kept_.empty() ? 0 : kept_.rbegin()->first;
+  }
+  /// Returns false if the counts show that no record of the partition has entries.
+  [[nodiscard]] bool may_list(PartitionId partition) const;
+  /// Call this before a Store::drop() of records that may have entries. The indexes that may list
+  /// records of the partition are scrubbed, or built anew.
+  void note_drop(PartitionId partition);
 
   /// Answers a coordinator. Errors: those of KeptIndex::read(); unavailable if this node does not
   /// know the index yet, or has not built it; refused if the index is blocked.
@@ -68,6 +78,7 @@ class Indexes {
   [[nodiscard]] std::vector<Terms> terms_before(const Write& write,
                                                 std::span<KeptIndex* const> indexes,
                                                 bool& has_lists);
+  [[nodiscard]] bool may_have_values(PartitionId partition, BucketId bucket) const;
   void note_unsaved(KeptIndex& index);
 
   Store& store_;

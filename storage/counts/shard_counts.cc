@@ -103,6 +103,11 @@ BucketId bucket_in_key(BytesView key) {
 
 }  // namespace
 
+bool ShardCounts::may_have_values(PartitionId partition, BucketId bucket) const {
+  return !is_counted(partition) ||
+         std::ranges::binary_search(rows(partition), bucket, {}, &Row::bucket);
+}
+
 ShardCounts::Sum ShardCounts::of(PartitionId partition, BucketId bucket,
                                  std::uint64_t flushes) const {
   return with_indexes(bucket, sum_of(rows(partition), bucket, flushes));
@@ -185,13 +190,21 @@ void ShardCounts::recount(BytesView key, const Weight& weight) {
   recount_->unread.from.assign(key).push_back('\0');
 }
 
-void ShardCounts::finish_recount() {
+void ShardCounts::end_recount_page(BytesView next) {
   if (!recount_) return;
-  replace_rows(recount_->partition, std::move(recount_->rows));
-  partitions_[recount_->partition.value].is_changed = true;
-  uncounted_.erase(recount_->partition);
-  recount_.reset();
-  if (!uncounted_.empty()) return;
+  if (next.empty()) return set_counted(recount_->partition, std::move(recount_->rows));
+  recount_->unread.from = next;
+}
+
+void ShardCounts::drop(PartitionId partition) {
+  set_counted(partition, {});
+}
+
+void ShardCounts::set_counted(PartitionId partition, Rows rows) {
+  replace_rows(partition, std::move(rows));
+  partitions_[partition.value].is_changed = true;
+  if (recount_ && recount_->partition == partition) recount_.reset();
+  if (uncounted_.erase(partition) == 0 || !uncounted_.empty()) return;
   // Erasing a record that was not counted yet has left the totals too low.
   totals_.clear();
   for (const Partition& each : partitions_) {

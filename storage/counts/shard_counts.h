@@ -38,6 +38,8 @@ class ShardCounts {
   [[nodiscard]] bool is_counted(PartitionId partition) const {
     return !uncounted_.contains(partition);
   }
+  /// Returns false if the bucket surely has no values in the partition, not even expired ones.
+  [[nodiscard]] bool may_have_values(PartitionId partition, BucketId bucket) const;
   /// `flushes` is the bucket's Bucket::flushes.
   [[nodiscard]] Sum of(PartitionId partition, BucketId bucket, std::uint64_t flushes) const;
   /// Returns the living counts of a bucket in all partitions of the shard.
@@ -66,6 +68,8 @@ class ShardCounts {
   void change(BytesView key, const Weight& before, const Weight& after);
   /// Has the partition counted anew.
   void distrust(PartitionId partition);
+  /// Notes that the partition has no records any more.
+  void drop(PartitionId partition);
 
   /// Returns the keys that the current or next recount has yet to read, or nullopt if all
   /// partitions are counted.
@@ -73,8 +77,8 @@ class ShardCounts {
   [[nodiscard]] bool wants_recount() const { return !uncounted_.empty(); }
   /// Gives the recount the first record of unread().
   void recount(BytesView key, const Weight& weight);
-  /// Call this when unread() has no more records.
-  void finish_recount();
+  /// Call this when no record of unread() lies before `next`. An empty key ends the recount.
+  void end_recount_page(BytesView next);
   /// Lets the other partitions go first, because this one cannot be read.
   void put_off_recount() { recount_.reset(); }
 
@@ -103,6 +107,7 @@ class ShardCounts {
   };
 
   [[nodiscard]] Sum with_indexes(BucketId bucket, Sum sum) const;
+  void set_counted(PartitionId partition, Rows rows);
   void replace_rows(PartitionId partition, Rows rows);
 
   std::vector<Partition> partitions_;

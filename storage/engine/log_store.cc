@@ -41,13 +41,12 @@ LogStore::LogStore(const LogStoreParts& parts, const LogStoreOptions& options, c
                  .overlay_age = options_.overlay_age,
                  .segment_bytes = options_.segment_bytes},
                 [this]() { freeze(); }),
-      deepening_(
-          {parts.clock, parts.timers, *this}, [this] { deepen(); },
-          limits::request_deadline_default),
+      summaries_({parts.clock, parts.timers, *this}, data_,
+                 [this] {
+                   // Only a checkpoint stores the new counts.
+                   if (data_.active().is_empty() && check_writes({})) take_nothing();
+                 }),
       sizes_(parts, *this, data_, checkpointer_, value_upkeep_.files(), [this] { arm_turn_end(); }),
-      recounting_(
-          {parts.clock, parts.timers, *this}, [this] { recount(); },
-          limits::request_deadline_default),
       health_(parts, data_, *value_upkeep_.files(), options_),
       snapshots_(snapshots_parts()),
       room_(parts.table, parts.checkpoint, options.delete_room_bytes),
@@ -64,6 +63,7 @@ LogStore::LogStore(const LogStoreParts& parts, const LogStoreOptions& options, c
       merger_(parts, compactor_, options.full_retry,
               {.on_step = [this] { on_progress(); },
                .compact = [this] { compact(options_.compaction_turn); }}),
+      drops_(parts, options_, data_, value_upkeep_.files(), drops_hooks()),
       turn_end_(parts.timers, [this]() { flush(); }),
       room_timer_(parts.timers,
                   [this]() {
@@ -129,6 +129,31 @@ ValueUpkeep::Hooks LogStore::upkeep_hooks() {
               }};
 }
 
+PartitionDrops::Hooks LogStore::drops_hooks() {
+  const auto is_logged = [this](LogPosition position) {
+    return synced() >= position && health_.state() != StoreState::stopped;
+  };
+  return {.reach_of =
+              [this, is_logged](LogPosition position) {
+                using enum PartitionDrops::Reach;
+                if (!is_logged(position)) return on_its_way;
+                if (checkpointer_.committed() >= position) return table;
+                // A snapshot may still wait for the table as the stuck checkpoint will leave it.
+                return checkpointer_.full() && snapshots_.is_empty() ? stuck_in_log : on_its_way;
+              },
+          .want_checkpoint =
+              [this, is_logged](LogPosition position) {
+                if (!is_logged(position) || checkpointer_.frozen() != nullptr) return;
+                if (data_.active().is_empty()) take_nothing();
+                freeze();
+              },
+          .on_step =
+              [this] {
+                value_upkeep_.wake();
+                on_progress();
+              }};
+}
+
 StoreSnapshots::Parts LogStore::snapshots_parts() {
   return {.table = parts_.table,
           .data = data_,
@@ -170,7 +195,7 @@ void LogStore::begin(RecoveredLog log) {
   // Move the replayed writes to the table at once. Otherwise each restart would leave more log
   // segments in use.
   freeze();
-  wake_walks();
+  summaries_.wake();
   merger_.convert();
   arm_turn_end();
 }
@@ -216,6 +241,11 @@ Result<void> LogStore::skim(Detail detail, Space space, BytesView from, BytesVie
   return data_.scan(space, from, to, visit, detail);
 }
 
+Result<Bytes> LogStore::skim_some(Wanted& page, const Visitor& visit) const {
+  arm_turn_end();
+  return data_.scan_some(page, visit);
+}
+
 Result<void> LogStore::skim_back(Detail detail, Space space, BytesView from, BytesView to,
                                  const Visitor& visit) const {
   arm_turn_end();
@@ -236,6 +266,12 @@ Result<void> LogStore::check_writes(std::span<const Write> writes) {
   if (closing_.has_begun) return fail(ErrorCode::closed, "the store is closing");
   if (health_.state() == StoreState::stopped) return fail(ErrorCode::closed, health_.reason());
   if (auto checked = check_keys(writes); !checked) return checked;
+  const auto is_dropped = [this](const Write& write) {
+    return write.space == Space::records && data_.dropping().contains(write.key);
+  };
+  if (!data_.dropping().is_empty() && std::ranges::any_of(writes, is_dropped)) {
+    return fail(ErrorCode::unavailable, "the former records of this partition are being removed");
+  }
   return health_.check_room(writes);
 }
 
@@ -259,9 +295,28 @@ LogPosition LogStore::take(std::span<Write> writes) {
   }
   arm_turn_end();
   schedule_.on_write();
-  wake_walks();
+  summaries_.wake();
   if (schedule_.is_full()) freeze();
   return position;
+}
+
+/// Appends a write that changes nothing, because a checkpoint needs one. This key never exists.
+LogPosition LogStore::take_nothing() {
+  Write nothing{.space = Space::meta, .key = Bytes(ShardCounts::meta_prefix)};
+  return take({&nothing, 1});
+}
+
+Result<void> LogStore::drop(PartitionId partition) {
+  if (auto checked = check_writes({}); !checked || is_dropping(partition)) return checked;
+  data_.begin_drop(partition);
+  sizes_.on_drop(partition);
+  drops_.add(partition, take_nothing());
+  request_sync();
+  return {};
+}
+
+bool LogStore::is_dropping(PartitionId partition) const {
+  return data_.dropping().contains(range_of(partition, options_.partitions).from);
 }
 
 LogPosition LogStore::last() const {
@@ -289,9 +344,10 @@ const PartitionTree* LogStore::tree(PartitionId partition) const {
 
 bool LogStore::mend_leaf(PartitionId partition, unsigned depth, std::size_t leaf,
                          const TreeCell& cell) {
-  const bool is_mended = data_.trees().mend_leaf(partition, depth, leaf, cell);
+  const bool is_mended =
+      !is_dropping(partition) && data_.trees().mend_leaf(partition, depth, leaf, cell);
   if (is_mended) data_.counts().distrust(partition);
-  wake_walks();
+  summaries_.wake();
   return is_mended;
 }
 
@@ -322,7 +378,11 @@ StoreStatus LogStore::status() const {
           .value_trouble = value_upkeep_.trouble(),
           .waits_for_refill = value_upkeep_.failed_reads() > 0,
           .runs = sizes.runs,
-          .table_trouble = merger_.trouble()};
+          .table_trouble = table_trouble()};
+}
+
+std::string LogStore::table_trouble() const {
+  return drops_.trouble().empty() ? merger_.trouble() : drops_.trouble();
 }
 
 std::optional<Weight> LogStore::weight_of(BytesView key, const Stored& stored) const {
@@ -378,29 +438,6 @@ void LogStore::freeze() {
   request_sync();
 }
 
-void LogStore::deepen() {
-  const auto page = data_.trees().next_page();
-  if (!page) return;
-  deepening_.read_ahead({*page}, [this] {
-    // After an error, the next append notices that the tree is still too shallow.
-    if (data_.trees().deepen(*this)) wake_walks();
-  });
-}
-
-void LogStore::recount() {
-  const auto page = data_.uncounted_page();
-  if (page) recounting_.read_ahead({*page}, [this] { recount_page(); });
-}
-
-void LogStore::recount_page() {
-  if (!data_.recount_page(*this)) recounting_.wake_after(limits::full_retry);
-  wake_walks();
-  if (data_.counts().wants_recount() || !data_.active().is_empty()) return;
-  // Only a checkpoint stores the new counts, and it needs a write. This key never exists.
-  Write nothing{.space = Space::meta, .key = Bytes(ShardCounts::meta_prefix)};
-  (void)append({&nothing, 1});
-}
-
 void LogStore::continue_checkpoint() {
   if (committer_->waits_for_room()) {
     checkpointer_.log_waits_for_room(synced());
@@ -413,6 +450,7 @@ void LogStore::on_progress() {
   snapshots_.on_progress();
   continue_checkpoint();
   recycle_log();
+  drops_.go_on();
   merger_.look();
   schedule_.fit_to_room(parts_.table.free_bytes(), parts_.table.disk_free_bytes());
   if (schedule_.is_due()) freeze();
@@ -471,7 +509,7 @@ LogStore::News LogStore::news() const {
           .state = health_.state(),
           .encryption = value_upkeep_.encryption(),
           .has_value_trouble = !value_upkeep_.trouble().empty(),
-          .has_table_trouble = !merger_.trouble().empty(),
+          .has_table_trouble = !table_trouble().empty(),
           .failed_reads = value_upkeep_.failed_reads()};
 }
 
@@ -481,8 +519,9 @@ void LogStore::close(std::move_only_function<void()> done) {
   schedule_.stop_holding();
   compactor_.cancel();
   merger_.stop();
+  drops_.stop();
   sizes_.stop();
-  recounting_.stop();
+  summaries_.stop();
   value_upkeep_.stop();
   snapshots_.give_up_all("it is stopping");
   closing_.done = std::move(done);

@@ -13,16 +13,17 @@
 #include "storage/engine/damaged_partitions.h"
 #include "storage/engine/log_store_options.h"
 #include "storage/engine/merger.h"
+#include "storage/engine/partition_drops.h"
 #include "storage/engine/partition_sizes.h"
 #include "storage/engine/shard_data.h"
 #include "storage/engine/snapshots.h"
 #include "storage/engine/store_health.h"
 #include "storage/engine/store_recovery.h"
+#include "storage/engine/summary_walks.h"
 #include "storage/engine/table_room.h"
 #include "storage/engine/value_upkeep.h"
 #include "storage/log/committer.h"
 #include "storage/store.h"
-#include "storage/walker.h"
 
 namespace coterie {
 
@@ -53,6 +54,8 @@ class LogStore final : public Store {
   /// Appends the writes as Store::append() describes. Two more errors are possible:
   /// invalid_argument if a key is empty, and too_large if a key exceeds limits::table_key_bytes.
   [[nodiscard]] Result<LogPosition> append(std::span<Write> writes) override;
+  [[nodiscard]] Result<void> drop(PartitionId partition) override;
+  [[nodiscard]] bool is_dropping(PartitionId partition) const override;
   [[nodiscard]] LogPosition last() const override;
   [[nodiscard]] LogPosition in_table() const override { return data_.in_table(); }
   [[nodiscard]] LogPosition written() const override;
@@ -63,6 +66,7 @@ class LogStore final : public Store {
                                   const Visitor& visit) const override;
   [[nodiscard]] Result<void> skim(Detail detail, Space space, BytesView from, BytesView to,
                                   const Visitor& visit) const override;
+  [[nodiscard]] Result<Bytes> skim_some(Wanted& page, const Visitor& visit) const override;
   [[nodiscard]] Result<void> skim_back(Detail detail, Space space, BytesView from, BytesView to,
                                        const Visitor& visit) const override;
   [[nodiscard]] Result<std::shared_ptr<StoreSnapshot>> snapshot() override;
@@ -124,21 +128,16 @@ class LogStore final : public Store {
   /// Starts a timer that flushes this turn's appends right after the turn, in case nobody calls
   /// flush().
   void arm_turn_end() const { turn_end_.start(Duration::zero()); }
+  LogPosition take_nothing();
   void freeze();
   void continue_checkpoint();
-  /// Call this whenever a Merkle tree changes, or the counts may have lost their trust.
-  void wake_walks() {
-    if (data_.trees().wants_deepening()) deepening_.wake_after(limits::deepening_pause);
-    if (data_.counts().wants_recount()) recounting_.wake_after(limits::deepening_pause);
-  }
-  void deepen();
-  void recount();
-  void recount_page();
   void on_progress();
   void recycle_log();
   void update_health();
   [[nodiscard]] bool prepare_compaction();
   [[nodiscard]] ValueUpkeep::Hooks upkeep_hooks();
+  [[nodiscard]] PartitionDrops::Hooks drops_hooks();
+  [[nodiscard]] std::string table_trouble() const;
   [[nodiscard]] StoreSnapshots::Parts snapshots_parts();
   void continue_close();
 
@@ -177,15 +176,15 @@ class LogStore final : public Store {
   Checkpointer checkpointer_;
   ShardData data_;
   CheckpointSchedule schedule_;
-  Walker deepening_;  // rebuilds the Merkle trees whose leaves cover too many records
+  SummaryWalks summaries_;
   PartitionSizes sizes_;
-  Walker recounting_;
   DamagedPartitions damaged_;
   StoreHealth health_;
   StoreSnapshots snapshots_;
   TableRoom room_;
   Compactor compactor_;
   Merger merger_;
+  PartitionDrops drops_;
   std::unique_ptr<Committer> committer_;  // writes and syncs the log; null until it is recovered
   Recovery recovery_;
   std::function<void()> handler_;

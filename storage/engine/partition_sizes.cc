@@ -79,6 +79,13 @@ void PartitionSizes::on_freeze() {
   }
 }
 
+void PartitionSizes::on_drop(PartitionId partition) {
+  tallies_[partition.value] = {};
+  if (!sample_ || sample_->partition != partition) return;
+  sample_.reset();
+  walker_.cancel();
+}
+
 std::uint64_t PartitionSizes::value_bytes(PartitionId partition) const {
   const Tally& tally = tallies_[partition.value];
   return tally.overlay_value_bytes + (checkpointer_.frozen() != nullptr

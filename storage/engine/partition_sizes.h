@@ -32,6 +32,7 @@ class PartitionSizes {
   void on_write(const Write& write);
   /// Call this just before the checkpointer gets the overlay.
   void on_freeze();
+  void on_drop(PartitionId partition);
   /// See Store::partition_bytes(). Nothing is read before the first call.
   [[nodiscard]] std::vector<PartitionBytes> report();
   void stop();

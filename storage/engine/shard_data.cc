@@ -1,6 +1,8 @@
 #include "storage/engine/shard_data.h"
 
+#include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "base/limits.h"
 #include "storage/counts/weight.h"
@@ -8,6 +10,30 @@
 #include "storage/walker.h"
 
 namespace coterie {
+namespace {
+
+/// Shows the entries of a table in ascending order, until a budget is used up.
+class TableWithBudget final : public TableView {
+ public:
+  TableWithBudget(const Table& table, std::size_t& entries) : table_(table), entries_(entries) {}
+
+  Result<void> scan_in(ScanOrder /*order*/, Space space, BytesView from, BytesView to,
+                       const Store::Visitor& visit) const override {
+    if (!unread_.empty()) return {};
+    auto unread = table_.scan_some(space, from, to, entries_, visit);
+    if (!unread) return std::unexpected(std::move(unread).error());
+    unread_ = *std::move(unread);
+    return {};
+  }
+  BytesView unread() const override { return unread_; }
+
+ private:
+  const Table& table_;
+  std::size_t& entries_;
+  mutable Bytes unread_;
+};
+
+}  // namespace
 
 ShardData::ShardData(const RecordRoles& roles, const Table& table, const Checkpointer& checkpointer,
                      Worker& worker, ShardValues& values, std::uint32_t partitions)
@@ -18,7 +44,8 @@ ShardData::ShardData(const RecordRoles& roles, const Table& table, const Checkpo
       memory_(worker),
       active_(memory_.make_overlay()),
       trees_(partitions),
-      counts_(partitions) {}
+      counts_(partitions),
+      partitions_(partitions) {}
 
 const OverlayEntry* ShardData::find(Space space, BytesView key) const {
   if (const auto* entry = active_->find(space, key)) return entry;
@@ -29,6 +56,7 @@ const OverlayEntry* ShardData::find(Space space, BytesView key) const {
 Result<Store::Stored> ShardData::read(Space space, BytesView key, Detail detail) const {
   buffers_.release();
   Store::Stored out;
+  if (!dropping_.is_empty() && space == Space::records && dropping_.contains(key)) return out;
   const auto* entry = find(space, key);
   if (entry != nullptr) {
     out = {.value = entry->value(), .rests_on = entry->position()};
@@ -61,9 +89,44 @@ Result<void> ShardData::scan(const Layers& layers, Space space, BytesView from, 
     read = std::unexpected(std::move(loaded).error());
     return false;
   };
-  auto scanned = scan_merged(layers.newer, layers.older, layers.table, space, from, to,
-                             std::cref(load), order);
+  auto scanned = layers.hidden.is_empty() || space != Space::records
+                     ? scan_merged(layers.newer, layers.older, layers.table, space, from, to,
+                                   std::cref(load), order)
+                     : scan_visible(layers, from, to, std::cref(load), order);
   return scanned ? read : scanned;
+}
+
+Result<Bytes> ShardData::scan_some(Wanted& page, const Store::Visitor& visit) const {
+  const TableWithBudget table(table_, page.entries);
+  bool goes_on = true;
+  // When the table has ended early, the entries of the overlays must end at the same key.
+  const auto pass_on = [&](BytesView key, BytesView value) {
+    return (table.unread().empty() || key < table.unread()) && (goes_on = visit(key, value));
+  };
+  auto done = scan({active_.get(), checkpointer_.frozen(), table, dropping_}, page.space, page.key,
+                   page.to, std::cref(pass_on), page.detail);
+  if (!done) return std::unexpected(std::move(done).error());
+  return Bytes(goes_on ? table.unread() : "");
+}
+
+Result<void> ShardData::scan_visible(const Layers& layers, BytesView from, BytesView to,
+                                     const Store::Visitor& visit, ScanOrder order) const {
+  std::vector<KeyRange> parts = layers.hidden.visible_parts(from, to);
+  if (order == ScanOrder::descending) std::ranges::reverse(parts);
+  bool goes_on = true;
+  const auto pass_on = [&](BytesView key, BytesView value) { return goes_on = visit(key, value); };
+  for (const KeyRange& part : parts) {
+    auto done = scan_merged(layers.newer, layers.older, layers.table, Space::records, part.from,
+                            part.to, pass_on, order);
+    if (!done || !goes_on) return done;
+  }
+  return {};
+}
+
+void ShardData::begin_drop(PartitionId partition) {
+  dropping_.add(range_of(partition, partitions_));
+  trees_.drop(partition);
+  counts_.drop(partition);
 }
 
 Result<void> ShardData::copy_record(BytesView key, Overlay& out) const {
@@ -155,7 +218,7 @@ bool ShardData::recount_page(const Store& store) {
     return Visit::go_on;
   });
   if (!next) counts_.put_off_recount();
-  if (next && next->empty()) counts_.finish_recount();
+  if (next) counts_.end_recount_page(*next);
   return next.has_value();
 }
 

@@ -7,6 +7,7 @@
 
 #include "storage/counts/shard_counts.h"
 #include "storage/engine/checkpointer.h"
+#include "storage/engine/hidden_ranges.h"
 #include "storage/engine/shard_trees.h"
 #include "storage/engine/shard_values.h"
 #include "storage/key_order.h"
@@ -34,9 +35,11 @@ class ShardData {
   [[nodiscard]] Result<void> scan(Space space, BytesView from, BytesView to,
                                   const Store::Visitor& visit, Detail detail = Detail::whole,
                                   ScanOrder order = ScanOrder::ascending) const {
-    return scan({active_.get(), checkpointer_.frozen(), table_}, space, from, to, visit, detail,
-                order);
+    return scan({active_.get(), checkpointer_.frozen(), table_, dropping_}, space, from, to, visit,
+                detail, order);
   }
+  /// See Store::skim_some().
+  [[nodiscard]] Result<Bytes> scan_some(Wanted& page, const Store::Visitor& visit) const;
   /// Visits records in their stored form. A large value in the table is only a reference.
   [[nodiscard]] Result<void> scan_stored(const KeyRange& range, const Store::Visitor& visit) const {
     return scan_merged(active_.get(), checkpointer_.frozen(), table_, Space::records, range.from,
@@ -47,6 +50,7 @@ class ShardData {
     const Overlay* newer = nullptr;
     const Overlay* older = nullptr;
     const TableView& table;
+    const HiddenRanges& hidden;  ///< applies to Space::records
   };
   [[nodiscard]] Result<void> scan(const Layers& layers, Space space, BytesView from, BytesView to,
                                   const Store::Visitor& visit, Detail detail,
@@ -80,6 +84,11 @@ class ShardData {
   /// Applies a write in its stored form to the active overlay and to the trees. `position` is the
   /// position of its append in the log. May move the value out of `write`.
   void apply(LogPosition position, Write& write);
+  /// Shows the partition as empty. No write may follow until end_drop(), which says that the
+  /// overlays and the table have lost its records.
+  void begin_drop(PartitionId partition);
+  void end_drop(PartitionId partition) { dropping_.remove(range_of(partition, partitions_)); }
+  [[nodiscard]] const HiddenRanges& dropping() const { return dropping_; }
   /// Returns what a checkpoint up to `position` must store: the active overlay and the changed
   /// Merkle tree leaves. Later writes go to a new overlay.
   [[nodiscard]] Frozen freeze(LogPosition position);
@@ -95,6 +104,8 @@ class ShardData {
 
  private:
   [[nodiscard]] const OverlayEntry* find(Space space, BytesView key) const;
+  [[nodiscard]] Result<void> scan_visible(const Layers& layers, BytesView from, BytesView to,
+                                          const Store::Visitor& visit, ScanOrder order) const;
   void recount(BytesView key);
   [[nodiscard]] std::optional<Weight> weigh_stored(BytesView key, BytesView stored,
                                                    bool may_read_values) const;
@@ -111,6 +122,8 @@ class ShardData {
   std::unique_ptr<Overlay> active_;
   ShardTrees trees_;
   ShardCounts counts_;
+  const std::uint32_t partitions_;
+  HiddenRanges dropping_;
   // The positions of the last two calls of freeze().
   LogPosition frozen_;
   LogPosition frozen_before_;

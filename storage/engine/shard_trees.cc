@@ -55,6 +55,12 @@ Result<StoredLeaf> StoredLeaf::decode(BytesView key, BytesView value) {
   return stored;
 }
 
+Table::Range StoredLeaf::range_of(PartitionId partition) {
+  return {.space = Space::trees,
+          .from = StoredLeaf{.partition = partition, .cell = {}}.key(),
+          .to = StoredLeaf{.partition = {partition.value + 1}, .cell = {}}.key()};
+}
+
 ShardTrees::ShardTrees(std::uint32_t partitions)
     : partitions_(partitions), trees_(partitions), changed_(partitions) {
   check(std::has_single_bit(partitions), "the number of partitions is a power of two");
@@ -175,19 +181,33 @@ const PartitionTree* ShardTrees::tree(PartitionId partition) const {
 }
 
 std::vector<StoredLeaf> ShardTrees::take_changed() {
-  auto leaves = std::exchange(erased_, {});
+  auto leaves = std::exchange(former_, {});
   for (PartitionId partition; partition.value < partitions_; ++partition.value) {
-    if (!changed_[partition.value]) continue;
-    changed_[partition.value] = false;
-    auto& tree = *trees_[partition.value];
-    for (const auto index : tree.take_changed()) {
-      leaves.push_back({.partition = partition,
-                        .depth = static_cast<std::uint8_t>(tree.depth()),
-                        .leaf = static_cast<std::uint32_t>(index),
-                        .cell = tree.leaf(index)});
-    }
+    take_changed(partition, leaves);
   }
   return leaves;
+}
+
+void ShardTrees::take_changed(PartitionId partition, std::vector<StoredLeaf>& out) {
+  if (!changed_[partition.value]) return;
+  changed_[partition.value] = false;
+  auto& tree = *trees_[partition.value];
+  for (const auto index : tree.take_changed()) {
+    out.push_back({.partition = partition,
+                   .depth = static_cast<std::uint8_t>(tree.depth()),
+                   .leaf = static_cast<std::uint32_t>(index),
+                   .cell = tree.leaf(index)});
+  }
+}
+
+void ShardTrees::drop(PartitionId partition) {
+  auto& tree = trees_[partition.value];
+  if (tree == nullptr) return;
+  take_changed(partition, former_);
+  if (deepening_ && deepening_->tree.partition() == partition) deepening_.reset();
+  records_ -= tree->root().records;
+  // The depth stays, because a comparison with another node may be under way.
+  *tree = PartitionTree(partition, partitions_, tree->depth());
 }
 
 bool ShardTrees::wants_deepening() const {
@@ -240,7 +260,7 @@ void ShardTrees::finish_deepening() {
   const auto partition = deepening_->tree.partition();
   auto& tree = *trees_[partition.value];
   for (std::size_t index = 0; index < tree.leaves(); ++index) {
-    erased_.push_back({.partition = partition,
+    former_.push_back({.partition = partition,
                        .depth = static_cast<std::uint8_t>(tree.depth()),
                        .leaf = static_cast<std::uint32_t>(index),
                        .cell = {}});

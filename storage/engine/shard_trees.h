@@ -29,6 +29,8 @@ struct StoredLeaf {
   [[nodiscard]] Bytes key() const;
   [[nodiscard]] Bytes value() const;
   [[nodiscard]] static Result<StoredLeaf> decode(BytesView key, BytesView value);
+  /// Returns the keys of all leaves of a partition.
+  [[nodiscard]] static Table::Range range_of(PartitionId partition);
 };
 
 /// Maintains the Merkle trees of a shard's partitions. A tree with too many records per leaf is
@@ -60,6 +62,9 @@ class ShardTrees {
   /// Returns false and changes nothing if the tree's depth is not `depth`.
   [[nodiscard]] bool mend_leaf(PartitionId partition, unsigned depth, std::size_t leaf,
                                const TreeCell& cell);
+  /// Empties the partition's tree. The next checkpoint still stores the leaves as they were, so
+  /// that they fit the records in the table. The caller must erase both there.
+  void drop(PartitionId partition);
   /// Returns the partition's Merkle tree, or null if the partition has had no records yet.
   [[nodiscard]] const PartitionTree* tree(PartitionId partition) const;
   [[nodiscard]] std::uint64_t records() const { return records_; }
@@ -89,6 +94,7 @@ class ShardTrees {
 
   [[nodiscard]] PartitionTree& tree_for(PartitionId partition, unsigned depth);
   [[nodiscard]] Result<void> restore(const StoredLeaf& stored);
+  void take_changed(PartitionId partition, std::vector<StoredLeaf>& out);
   void begin_deepening();
   void finish_deepening();
 
@@ -96,7 +102,7 @@ class ShardTrees {
   std::vector<std::unique_ptr<PartitionTree>> trees_;  // by partition; null if it has no tree
   std::vector<bool> changed_;
   std::set<PartitionId> shallow_;
-  std::vector<StoredLeaf> erased_;  // leaves of replaced trees, which the next checkpoint erases
+  std::vector<StoredLeaf> former_;  // leaves of replaced trees, for the next checkpoint
   std::optional<Deepening> deepening_;
   std::uint64_t records_ = 0;
 };

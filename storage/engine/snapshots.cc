@@ -31,8 +31,9 @@ class StoreSnapshots::Snapshot final : public StoreSnapshot {
   Result<void> scan(BytesView from, BytesView to, const Store::Visitor& visit) const override {
     if (!status_) return status_;
     if (!table_) return fail(ErrorCode::unavailable, "the snapshot waits for a checkpoint");
-    return parts_.data.scan({.newer = former_.get(), .older = nullptr, .table = *table_},
-                            Space::records, from, to, visit, Detail::whole);
+    return parts_.data.scan(
+        {.newer = former_.get(), .older = nullptr, .table = *table_, .hidden = dropped_},
+        Space::records, from, to, visit, Detail::whole);
   }
 
   std::shared_ptr<const PinnedTable> table() const override { return table_; }
@@ -82,6 +83,7 @@ class StoreSnapshots::Snapshot final : public StoreSnapshot {
   bool is_saving_ = true;  // true while new writes still go into the snapshot's checkpoint
   std::unique_ptr<Overlay> former_ = std::make_unique<Overlay>();
   std::shared_ptr<const PinnedTable> table_;
+  const HiddenRanges dropped_ = parts_.data.dropping();
   const std::uint64_t dead_bytes_;  // when the snapshot began
   const bool had_freed_all_;        // the disk was full then, and the collector was idle
 };

@@ -61,6 +61,11 @@ Result<LogPosition> MemoryStore::append(std::span<Write> writes) {
   if (state_ == StoreState::read_only && std::ranges::any_of(writes, needs_room)) {
     return fail(ErrorCode::read_only, reason_);
   }
+  for (const Write& write : writes) {
+    if (write.space == Space::records && is_dropping(trees_.partition_of(write.key))) {
+      return fail(ErrorCode::unavailable, "the partition is being dropped");
+    }
+  }
   if (writes.empty()) return last_;
   last_.value += 1;
   for (auto& write : writes) {
@@ -81,6 +86,15 @@ Result<LogPosition> MemoryStore::append(std::span<Write> writes) {
   }
   if (durability_ == Durability::immediate) written_ = synced_ = last_;
   return last_;
+}
+
+Result<void> MemoryStore::drop(PartitionId partition) {
+  if (state_ == StoreState::stopped) return fail(ErrorCode::closed, reason_);
+  std::erase_if(maps_[Space::records],
+                [&](const auto& entry) { return trees_.partition_of(entry.first) == partition; });
+  trees_.drop(partition);
+  if (do_drops_last_) dropping_.insert(partition);
+  return {};
 }
 
 void MemoryStore::set_progress_handler(std::function<void()> handler) {
@@ -116,7 +130,7 @@ const PartitionTree* MemoryStore::tree(PartitionId partition) const {
 
 bool MemoryStore::mend_leaf(PartitionId partition, unsigned depth, std::size_t leaf,
                             const TreeCell& cell) {
-  return trees_.mend_leaf(partition, depth, leaf, cell);
+  return !is_dropping(partition) && trees_.mend_leaf(partition, depth, leaf, cell);
 }
 
 Result<std::shared_ptr<StoreSnapshot>> MemoryStore::snapshot() {

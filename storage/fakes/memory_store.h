@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -45,6 +46,11 @@ class MemoryStore final : public Store {
   /// Returns the pending fetches, oldest first.
   [[nodiscard]] const std::vector<Wanted>& wanted() const { return wanted_; }
   void end_fetches();
+  /// A drop usually ends at once. If `lasts` is true, it goes on until this is called with false.
+  void set_drops_last(bool lasts) {
+    do_drops_last_ = lasts;
+    if (!lasts) dropping_.clear();
+  }
   /// Makes all later scans fail with this error. With nullopt they succeed again.
   void set_scan_failure(std::optional<Error> failure) { scan_failure_ = std::move(failure); }
   /// Returns how many entries all scans have visited.
@@ -57,6 +63,10 @@ class MemoryStore final : public Store {
   [[nodiscard]] bool fetch(std::vector<Wanted> wanted, Instant until,
                            std::move_only_function<void()> done) override;
   [[nodiscard]] Result<LogPosition> append(std::span<Write> writes) override;
+  [[nodiscard]] Result<void> drop(PartitionId partition) override;
+  [[nodiscard]] bool is_dropping(PartitionId partition) const override {
+    return dropping_.contains(partition);
+  }
   [[nodiscard]] LogPosition last() const override { return last_; }
   [[nodiscard]] LogPosition in_table() const override { return {}; }
   [[nodiscard]] LogPosition written() const override { return written_; }
@@ -105,6 +115,8 @@ class MemoryStore final : public Store {
   std::string reason_;
   Backlog backlog_ = Backlog::none;
   std::vector<PartitionId> damaged_;
+  std::set<PartitionId> dropping_;
+  bool do_drops_last_ = false;
   std::optional<Error> scan_failure_;
   mutable std::size_t scanned_entries_ = 0;
   bool is_cold_ = false;

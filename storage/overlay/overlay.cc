@@ -98,7 +98,8 @@ Result<void> scan_layers(const Overlay* newer, const Overlay* older, const Table
     return goes_on;
   });
   if (!scanned) return scanned;
-  show_before(nullptr);
+  const BytesView unread = table.unread();
+  show_before(unread.empty() ? nullptr : &unread);
   return {};
 }
 

@@ -71,10 +71,7 @@ Result<void> Merge::write(const Version& version, const RunEntry& entry, const S
 Result<void> Merge::publish(const Version& version, BytesView to) {
   Version next = version;
   for (Run& run : next.by_space[index_of(order_.space)]) {
-    if (!order_.covers(order_.space, run.id)) continue;
-    run.cut(order_.from, to);
-    // Version::tidy() removes the counts of the files that belong to other runs.
-    for (const auto& [file, bytes] : draft_.read_bytes) run.cut_bytes[file] += bytes;
+    if (order_.covers(order_.space, run.id)) run.cut(order_.from, to, draft_.read_bytes);
   }
   if (draft_.file != nullptr) {
     const Runs older = older_than(version.runs(order_.space), order_.oldest);

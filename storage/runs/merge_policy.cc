@@ -87,17 +87,28 @@ std::optional<MergeOrder> choose_merge(const Version& version, Space space,
   return std::nullopt;
 }
 
-std::optional<MergeOrder> choose_trim(const Version& version) {
+std::optional<MergeOrder> choose_cleanup(const Version& version, Space space) {
+  const Runs runs = version.runs(space);
+  if (runs.empty() || runs.back().has_old_file()) return std::nullopt;
+  const Run::Sizes sizes = sizes_of(runs);
+  const std::uint64_t enough = std::max(sizes.live_bytes() / 16, limits::run_file_overhead_bytes);
+  return sizes.dead_bytes >= enough ? std::optional(merge_of_all(version, space)) : std::nullopt;
+}
+
+std::optional<MergeOrder> choose_trim(const Version& version, std::span<const Space> among) {
   std::optional<MergeOrder> best;
   std::uint64_t most_bytes = limits::run_file_overhead_bytes;
-  for (const Space space : all_spaces) {
+  for (const Space space : among) {
     for (const Run& run : version.runs(space)) {
+      const RunFile* chosen = nullptr;
       for (const Piece& piece : run.pieces) {
+        if (piece.file.get() == chosen) best->to = piece.to;
         const Run::Sizes sizes = run.sizes_of(*piece.file);
         const bool is_worth_it =
             !piece.file->facts().is_old && sizes.cut_bytes >= sizes.file_bytes / 16;
         if (!is_worth_it || sizes.cut_bytes <= most_bytes) continue;
         most_bytes = sizes.cut_bytes;
+        chosen = piece.file.get();
         best = {.space = space, .newest = run.id, .oldest = run.id};
         best->from = piece.from;
         best->to = piece.to;

@@ -43,9 +43,13 @@ struct MergeRules {
 [[nodiscard]] std::optional<MergeOrder> choose_merge(const Version& version, Space space,
                                                      const MergeRules& rules);
 
+/// Returns a merge of all runs if at least a sixteenth of the bytes that are not cut is dead.
+[[nodiscard]] std::optional<MergeOrder> choose_cleanup(const Version& version, Space space);
+
 /// Returns an order that rewrites the live part of the file with the most cut bytes. Otherwise that
 /// file would keep all its space until a merge has passed its end.
-[[nodiscard]] std::optional<MergeOrder> choose_trim(const Version& version);
+[[nodiscard]] std::optional<MergeOrder> choose_trim(const Version& version,
+                                                    std::span<const Space> among);
 
 /// Returns how many bytes a commit must merge for each byte that it writes. This is 0 unless merges
 /// have fallen behind.

@@ -188,12 +188,35 @@ void Merges::plan(const Version& version, std::uint64_t file_bytes) {
                                .running = running,
                                .is_newest_growing = is_growing_[index_of(space)]});
     if (order) add(version, *std::move(order), false);
+    plan_reclaiming(version, space);
   }
   if (jobs_.empty()) return;
   // A step may need one file, and a trim after it another. Trim while there is room for both.
   const Job& next = *std::ranges::min_element(jobs_, {}, &Job::bytes);
   if (next.bytes == 0 || next.merge.has_draft() || room >= 3 * file_bytes) return;
-  if (auto trim = choose_trim(version)) jobs_.push_back({.merge = {folder_, *std::move(trim)}});
+  if (auto trim = choose_trim(version, all_spaces)) {
+    jobs_.push_back({.merge = {folder_, *std::move(trim)}});
+  }
+}
+
+/// Orders one merge at a time, and only while the space has no other.
+void Merges::plan_reclaiming(const Version& version, Space space) {
+  Reclaiming& left = reclaiming_[index_of(space)];
+  const auto is_here = [space](const Job& job) { return job.merge.order().space == space; };
+  if (left == Reclaiming::nothing || std::ranges::any_of(jobs_, is_here)) return;
+  auto order = left == Reclaiming::dead_and_cut ? choose_cleanup(version, space) : std::nullopt;
+  if (!order) order = choose_trim(version, {&space, 1});
+  left = order ? Reclaiming::cut : Reclaiming::nothing;
+  if (order) add(version, *std::move(order), false);
+}
+
+void Merges::drop_drafts_in(const Table::Range& range) {
+  if (is_planted("cut beside drafts")) return;
+  const MergeOrder all{
+      .space = range.space, .newest = UINT64_MAX, .from = range.from, .to = range.to};
+  for (Job& job : jobs_) {
+    if (job.merge.has_read_from(all)) job.merge.drop_draft();
+  }
 }
 
 Result<bool> Merges::salvage_next() {

@@ -34,6 +34,10 @@ class Merges {
   void pay_for(std::uint64_t commit_bytes);
   /// Merges a range through all runs, because it has only dead entries.
   void clear_range(Space space, Bytes from, Bytes to);
+  /// Call this when a range is cut out of all runs. A draft would bring its entries back.
+  void drop_drafts_in(const Table::Range& range);
+  /// See Table::reclaim().
+  void reclaim() { reclaiming_.fill(Reclaiming::dead_and_cut); }
 
   /// Begins to rewrite all runs. The merges that are under way are dropped.
   void begin_compaction();
@@ -55,6 +59,10 @@ class Merges {
     bool is_compaction = false;
   };
 
+  /// The unused bytes of a space that are yet to be given back.
+  enum class Reclaiming : std::uint8_t { cut, dead_and_cut, nothing };
+
+  void plan_reclaiming(const Version& version, Space space);
   void add(const Version& version, MergeOrder order, bool is_compaction);
   void plan(const Version& version, std::uint64_t file_bytes);
   [[nodiscard]] Result<bool> step_job(std::list<Job>::iterator job, std::uint64_t file_bytes);
@@ -63,6 +71,8 @@ class Merges {
   const Options options_;
   std::list<Job> jobs_;
   std::array<bool, spaces> is_growing_{};
+  // It begins as `cut`, because a restart may have interrupted that work.
+  std::array<Reclaiming, spaces> reclaiming_{};
   std::uint64_t compacted_through_ = 0;  // the compaction rewrites the files up to this number
   unsigned room_retries_ = 0;            // since the compaction began or published a file
   Result<void> lasting_;

@@ -32,6 +32,10 @@ inline constexpr unsigned compaction_room_retries = 8;
 // If the table of an earlier release cannot be converted, the next try begins after this time.
 inline constexpr auto conversion_retry = std::chrono::seconds(60);
 
+// Dropped partitions give their space back once none has followed for this long. A file holds many
+// partitions, and would otherwise be rewritten for each.
+inline constexpr auto reclaim_pause = std::chrono::seconds(10);
+
 // A scan that passes this many dead entries in a row asks for a merge of their range.
 inline constexpr std::size_t dead_entries_passed = 1024;
 inline constexpr std::size_t dead_ranges_waiting = 16;

@@ -1,6 +1,7 @@
 #include "storage/runs/run_table.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -9,6 +10,17 @@
 #include "storage/runs/new_runs.h"
 
 namespace coterie {
+
+namespace {
+
+/// Takes one entry from a budget. Returns false if none was left.
+bool spend(std::size_t& entries) {
+  if (entries == 0) return false;
+  --entries;
+  return true;
+}
+
+}  // namespace
 
 class RunTable::Pinned final : public PinnedTable {
  public:
@@ -95,6 +107,41 @@ Result<void> RunTable::commit(std::span<const Entry> entries, std::optional<LogP
   return {};
 }
 
+Result<void> RunTable::cut(std::span<const Range> ranges, std::span<const Entry> entries) {
+  if (!merges_.lasting()) return merges_.lasting();
+  wants_step_ = true;
+  runs::Version next = *folder_.current();
+  for (const Range& range : ranges) {
+    if (auto done = cut_from(next, range); !done) return done;
+  }
+  next.tidy();
+  // A cut makes room, so its few entries may use the room of the merges.
+  runs::NewRuns added(next, entries, false);
+  auto done = added.write(folder_, merges_, next);
+  if (done) done = folder_.publish(std::move(next));
+  if (!done && done.error().code == ErrorCode::read_only) folder_.reserve().note_no_room();
+  measure();
+  return done;
+}
+
+Result<void> RunTable::cut_from(runs::Version& version, const Range& range) {
+  const auto& [space, from, to] = range;
+  std::map<std::uint64_t, std::uint64_t> bytes_by_file;
+  runs::MergedCursor cursor(version.runs(space),
+                            {.space = space, .from = from, .to = to, .reads_ahead = true});
+  while (cursor.next()) bytes_by_file[cursor.file()] += runs::entry_bytes(cursor.entry());
+  if (!cursor.result()) return cursor.result();
+  if (bytes_by_file.empty()) return {};
+  for (runs::Run& run : version.by_space[index_of(space)]) run.cut(from, to, bytes_by_file);
+  merges_.drop_drafts_in(range);
+  return {};
+}
+
+void RunTable::reclaim() {
+  merges_.reclaim();
+  wants_step_ = true;
+}
+
 /// Caches the sizes and the state, so that the event loop can read them at any time.
 void RunTable::measure() {
   is_beyond_repair_ = !merges_.lasting();
@@ -144,7 +191,7 @@ void RunTable::set_aside(std::uint64_t bytes, bool gives_back) {
 
 Result<bool> RunTable::step() {
   wants_step_ = false;
-  std::vector<DeadRange> ranges;
+  std::vector<Range> ranges;
   {
     const std::scoped_lock lock(mutex_);
     ranges.swap(dead_ranges_);
@@ -298,14 +345,37 @@ Result<void> RunTable::scan_in(ScanOrder order, Space space, BytesView from, Byt
   return scan_version(*version, order, space, from, to, visit);
 }
 
+Result<Bytes> RunTable::scan_some(Space space, BytesView from, BytesView to, std::size_t& entries,
+                                  const Store::Visitor& visit) const {
+  follow();
+  if (auto checked = check_no_loss(space); !checked) return std::unexpected(checked.error());
+  const auto version = read_;
+  return scan_some(*version, space, from, to, entries, visit);
+}
+
+Result<Bytes> RunTable::scan_some_apart(Space space, BytesView from, BytesView to,
+                                        std::size_t& entries, const Store::Visitor& visit) const {
+  return scan_some(*folder_.current(), space, from, to, entries, visit);
+}
+
+Result<Bytes> RunTable::scan_some(const runs::Version& version, Space space, BytesView from,
+                                  BytesView to, std::size_t& entries,
+                                  const Store::Visitor& visit) const {
+  Budget budget{.entries = entries, .unread = {}};
+  auto done = scan_version(version, ScanOrder::ascending, space, from, to, visit, &budget);
+  if (!done) return std::unexpected(std::move(done).error());
+  entries = budget.entries;
+  return std::move(budget.unread);
+}
+
 Result<void> RunTable::scan_apart(Space space, BytesView from, BytesView to,
                                   const Store::Visitor& visit) const {
   return scan_version(*folder_.current(), ScanOrder::ascending, space, from, to, visit);
 }
 
 Result<void> RunTable::scan_version(const runs::Version& version, ScanOrder order, Space space,
-                                    BytesView from, BytesView to,
-                                    const Store::Visitor& visit) const {
+                                    BytesView from, BytesView to, const Store::Visitor& visit,
+                                    Budget* budget) const {
   runs::MergedCursor cursor(version.runs(space),
                             {.space = space, .from = from, .to = to, .order = order});
   // The keys without a value that the scan has passed since the last key with one.
@@ -319,8 +389,13 @@ Result<void> RunTable::scan_version(const runs::Version& version, ScanOrder orde
     dead = 0;
   };
   while (cursor.next()) {
+    const bool is_spent = budget != nullptr && !spend(budget->entries);
     if (cursor.is_hidden()) continue;
     const auto& [key, value] = cursor.entry();
+    if (is_spent) {
+      budget->unread = key;
+      break;
+    }
     if (!value) {
       if (dead++ == 0) first_dead = key;
       last_dead = key;
@@ -336,7 +411,7 @@ Result<void> RunTable::scan_version(const runs::Version& version, ScanOrder orde
 
 void RunTable::note_dead_range(Space space, BytesView first, BytesView last) const {
   const std::scoped_lock lock(mutex_);
-  const auto is_known = [&](const DeadRange& known) {
+  const auto is_known = [&](const Range& known) {
     return known.space == space && known.from == first;
   };
   if (dead_ranges_.size() >= limits::dead_ranges_waiting) return;
@@ -380,9 +455,9 @@ bool RunTable::touch(Wanted& wanted, const OnTouched& on_touched) const {
        .order = wanted.descends ? ScanOrder::descending : ScanOrder::ascending});
   std::size_t bytes = 0;
   for (std::size_t passed = 0; cursor.next(); ++passed) {
-    if (cursor.is_hidden()) continue;
     const auto& [key, value] = cursor.entry();
-    if (passed >= limits::touched_entries || bytes >= limits::fetch_reader_bytes) {
+    const bool is_enough = passed >= limits::touched_entries || bytes >= limits::fetch_reader_bytes;
+    if (is_enough && !cursor.is_hidden()) {
       if (wanted.descends) {
         wanted.to = runs::key_after(key);
       } else {
@@ -390,7 +465,8 @@ bool RunTable::touch(Wanted& wanted, const OnTouched& on_touched) const {
       }
       return true;
     }
-    if (!value) continue;
+    if (!spend(wanted.entries)) break;
+    if (cursor.is_hidden() || !value) continue;
     bytes += take(key, *value);
     if (--wanted.records == 0 || wanted.bytes == 0) break;
   }

@@ -44,14 +44,22 @@ class RunTable final : public Table {
 
   [[nodiscard]] Result<void> commit(std::span<const Entry> entries,
                                     std::optional<LogPosition> position) override;
+  [[nodiscard]] Result<void> cut(std::span<const Range> ranges,
+                                 std::span<const Entry> entries) override;
   [[nodiscard]] Result<LogPosition> position() const override;
   [[nodiscard]] Result<std::optional<BytesView>> get(Space space, BytesView key) const override;
   [[nodiscard]] Result<std::shared_ptr<const PinnedTable>> pin() const override;
   [[nodiscard]] bool may_hold(Space space, BytesView key) const override;
   [[nodiscard]] Result<void> scan_in(ScanOrder order, Space space, BytesView from, BytesView to,
                                      const Store::Visitor& visit) const override;
+  [[nodiscard]] Result<Bytes> scan_some(Space space, BytesView from, BytesView to,
+                                        std::size_t& entries,
+                                        const Store::Visitor& visit) const override;
   [[nodiscard]] Result<void> scan_apart(Space space, BytesView from, BytesView to,
                                         const Store::Visitor& visit) const override;
+  [[nodiscard]] Result<Bytes> scan_some_apart(Space space, BytesView from, BytesView to,
+                                              std::size_t& entries,
+                                              const Store::Visitor& visit) const override;
   [[nodiscard]] Result<void> look_up_apart(std::span<const Entry> entries,
                                            const OnFound& found) const override;
   [[nodiscard]] bool touch(Wanted& wanted, const OnTouched& on_touched) const override;
@@ -65,6 +73,7 @@ class RunTable final : public Table {
   [[nodiscard]] std::vector<Loss> take_losses() override;
   [[nodiscard]] Result<void> forget_losses() override;
   void set_aside(std::uint64_t bytes, bool gives_back) override;
+  void reclaim() override;
   [[nodiscard]] Result<bool> step() override;
   [[nodiscard]] Result<bool> salvage() override;
   /// The last step needs an end_read() since the step before.
@@ -79,18 +88,23 @@ class RunTable final : public Table {
 
  private:
   class Pinned;
-  struct DeadRange {
-    Space space = Space::records;
-    Bytes from;
-    Bytes to;
+  /// See scan_some().
+  struct Budget {
+    std::size_t entries = SIZE_MAX;
+    Bytes unread;
   };
 
   RunTable(FileSystem& files, runs::SortedFiles& sorted, Options options);
+  [[nodiscard]] Result<void> cut_from(runs::Version& version, const Range& range);
   void follow() const;
   [[nodiscard]] Result<void> check_no_loss(Space space) const;
   [[nodiscard]] Result<void> scan_version(const runs::Version& version, ScanOrder order,
                                           Space space, BytesView from, BytesView to,
-                                          const Store::Visitor& visit) const;
+                                          const Store::Visitor& visit,
+                                          Budget* budget = nullptr) const;
+  [[nodiscard]] Result<Bytes> scan_some(const runs::Version& version, Space space, BytesView from,
+                                        BytesView to, std::size_t& entries,
+                                        const Store::Visitor& visit) const;
   void note_dead_range(Space space, BytesView first, BytesView last) const;
   [[nodiscard]] std::unexpected<Error> on_damage(Error error) const;
   [[nodiscard]] Result<void> check_room_for_conversion(bool has_begun) const;
@@ -114,7 +128,7 @@ class RunTable final : public Table {
 
   // All threads use these.
   mutable std::mutex mutex_;  // guards the next two
-  mutable std::vector<DeadRange> dead_ranges_;
+  mutable std::vector<Range> dead_ranges_;
   Sizes sizes_;
   std::atomic<std::uint64_t> used_bytes_ = 0;
   std::atomic<std::uint64_t> merge_room_bytes_ = 0;

@@ -104,6 +104,11 @@ void Run::cut(BytesView from, BytesView to) {
   pieces = std::move(kept);
 }
 
+void Run::cut(BytesView from, BytesView to, const std::map<std::uint64_t, std::uint64_t>& by_file) {
+  cut(from, to);
+  for (const auto& [file, bytes] : by_file) cut_bytes[file] += bytes;
+}
+
 void Run::insert(Piece piece) {
   const auto later = pieces_from(piece.from);
   check(later.empty() || piece.to <= later.front().from, "the pieces of a run do not overlap");

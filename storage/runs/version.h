@@ -13,7 +13,7 @@
 
 namespace coterie::runs {
 
-/// The range [from, to) of a file that still counts. A merge has taken the rest over.
+/// The range [from, to) of a file that still counts. The rest was merged, or cut away.
 struct Piece {
   std::shared_ptr<const RunFile> file;
   Bytes from;
@@ -52,6 +52,9 @@ struct Run {
   [[nodiscard]] std::span<const Piece> pieces_below(BytesView key) const;
   /// Takes a range out of the pieces. An empty `to` means no upper bound.
   void cut(BytesView from, BytesView to);
+  /// Also counts the entry_bytes() that each file had in the range. Version::tidy() removes the
+  /// counts of the files that belong to other runs.
+  void cut(BytesView from, BytesView to, const std::map<std::uint64_t, std::uint64_t>& by_file);
   /// The piece must overlap no other one.
   void insert(Piece piece);
 };

@@ -26,6 +26,9 @@ class TableView {
                                   const Store::Visitor& visit) const {
     return scan_in(ScanOrder::ascending, space, from, to, visit);
   }
+  /// A view may end an ascending scan early. This returns the first key that it has left out, or an
+  /// empty key.
+  [[nodiscard]] virtual BytesView unread() const { return {}; }
 };
 
 /// The records of a table at one time. The table must outlive the calls of its methods.
@@ -51,6 +54,15 @@ class Table : public TableView {
   /// disk is full; may be tried again), corrupt, io.
   [[nodiscard]] virtual Result<void> commit(std::span<const Entry> entries,
                                             std::optional<LogPosition> position) = 0;
+  struct Range {
+    Space space = Space::records;
+    Bytes from;
+    Bytes to;  // not part of the range; empty if there is no upper bound
+  };
+  /// Like commit() without a position, but also erases all keys in `ranges`. No entry may lie in a
+  /// range. It reads the ranges, so keep them short. The default erases key by key.
+  [[nodiscard]] virtual Result<void> cut(std::span<const Range> ranges,
+                                         std::span<const Entry> entries);
   /// Returns the log position that commit() last stored, or 0 for a new table.
   [[nodiscard]] virtual Result<LogPosition> position() const = 0;
 
@@ -58,6 +70,13 @@ class Table : public TableView {
   /// while another commit is running. The value that get() returns is valid until the next call to
   /// any method of this table.
   [[nodiscard]] virtual Result<std::optional<BytesView>> get(Space space, BytesView key) const = 0;
+  /// Like scan(), but stops when it has used up `entries`, dead ones included. It then returns the
+  /// first key that it has not read, else an empty key.
+  [[nodiscard]] virtual Result<Bytes> scan_some(Space space, BytesView from, BytesView to,
+                                                std::size_t& entries,
+                                                const Store::Visitor& visit) const {
+    return scan_some_apart(space, from, to, entries, visit);
+  }
   /// Keeps the state after the last commit. Call this on the loop. Errors: corrupt.
   [[nodiscard]] virtual Result<std::shared_ptr<const PinnedTable>> pin() const = 0;
   /// Returns false only if get() would find nothing. Reads only filters. Call this on the loop.
@@ -65,6 +84,10 @@ class Table : public TableView {
   /// Like scan(), but any thread may call it at any time. The visitor must not call the table.
   [[nodiscard]] virtual Result<void> scan_apart(Space space, BytesView from, BytesView to,
                                                 const Store::Visitor& visit) const = 0;
+  /// The same for scan_some(). The default fits a table that has no dead entries.
+  [[nodiscard]] virtual Result<Bytes> scan_some_apart(Space space, BytesView from, BytesView to,
+                                                      std::size_t& entries,
+                                                      const Store::Visitor& visit) const;
   /// Calls `found` with the stored value of each entry whose key is in the table. Ignores the
   /// entries' own values. Any thread may call this, and `found` must not call the table.
   using OnFound = std::function<void(const Entry& entry, BytesView stored)>;
@@ -124,6 +147,9 @@ class Table : public TableView {
   /// Takes disk space for `bytes` of growth, or as much of it as there is, so that no other program
   /// can use it up. If `gives_back`, space far beyond that goes back to the file system.
   virtual void set_aside(std::uint64_t /*bytes*/, bool /*gives_back*/) {}
+  /// Lets the next steps give back the space of cut and dead entries, even if there are fewer of
+  /// them than a merge usually waits for.
+  virtual void reclaim() {}
   /// Does a short step of background work, such as a merge. Returns false if there was none to do.
   /// After an error the table has all its data. Errors: read_only, corrupt, io.
   [[nodiscard]] virtual Result<bool> step() { return false; }

@@ -4,6 +4,7 @@
 #include <deque>
 #include <utility>
 
+#include "base/limits.h"
 #include "base/planted.h"
 #include "storage/file_names.h"
 #include "storage/records/key.h"
@@ -77,6 +78,7 @@ struct ValueFiles::Draft {
   value_ledger::Accounts accounts;  // the new accounts of the files that change
   std::map<std::uint64_t, List> lists;
   std::vector<ValueShares::Change> changes;
+  std::vector<Table::Range> cuts;
   bool has_copied = false;
 
   Account& account(const value_ledger::Accounts& known, std::uint64_t file) {
@@ -147,6 +149,38 @@ Result<void> ValueFiles::commit(Commit commit) {
     return done;
   if (auto done = place_values(commit, draft); !done) return done;
   if (auto done = sync(draft); !done) return done;
+  return store(std::move(commit), draft);
+}
+
+Result<Bytes> ValueFiles::cut_some(const Cut& cut) {
+  if (!lasting_) return std::unexpected(lasting_.error());
+  Draft draft;
+  Bytes next;
+  std::size_t entries = cut.entries;
+  std::size_t bytes = 0;
+  const auto visit = [&](BytesView key, BytesView stored) {
+    if (bytes >= limits::checkpoint_part_bytes) {
+      next = key;
+      return false;
+    }
+    bytes += key.size() + stored.size();
+    if (ValueReference::decode(key, stored) && !is_planted("cut without deaths")) {
+      count_death({.key = draft.made.emplace_back(key), .value = {}}, stored, draft);
+    }
+    return true;
+  };
+  const auto unread =
+      table_.scan_some_apart(Space::records, cut.records.from, cut.records.to, entries, visit);
+  if (!unread) return unread;
+  if (next.empty()) next = *unread;
+  draft.cuts = {{.from = cut.records.from, .to = next.empty() ? cut.records.to : next}};
+  if (next.empty() && cut.with_last) draft.cuts.push_back(*cut.with_last);
+  if (auto done = store({}, draft); !done) return std::unexpected(std::move(done).error());
+  return next;
+}
+
+/// Commits the draft together with its accounts and lists.
+Result<void> ValueFiles::store(Commit commit, Draft& draft) {
   auto& notes = commit.notes;
   for (const auto& [file, account] : draft.accounts) {
     notes.push_back({value_ledger::account_key(file), account.encode()});
@@ -165,8 +199,13 @@ Result<void> ValueFiles::commit(Commit commit) {
   }
   const auto meta = std::ranges::find(draft.entries, Space::meta, &Table::Entry::space);
   std::ranges::sort(meta, draft.entries.end(), {}, &Table::Entry::key);
-  if (auto done = table_.commit(draft.entries, commit.position); !done) {
-    if (done.error().code != ErrorCode::read_only) lasting_ = done;
+  const bool cuts = !draft.cuts.empty();
+  auto done =
+      cuts ? table_.cut(draft.cuts, draft.entries) : table_.commit(draft.entries, commit.position);
+  if (!done) {
+    // A cut may meet a damaged file, which the table then replaces.
+    const ErrorCode code = done.error().code;
+    if (code != ErrorCode::read_only && !(cuts && code == ErrorCode::corrupt)) lasting_ = done;
     return done;
   }
   for (const auto& [file, account] : draft.accounts) set_account(file, account);
@@ -179,13 +218,16 @@ Result<void> ValueFiles::commit(Commit commit) {
 Result<void> ValueFiles::count_deaths(Draft& draft) const {
   if (accounts_.empty()) return {};
   return table_.look_up_apart(draft.entries, [&](const Table::Entry& entry, BytesView stored) {
-    if (!holds_user_data(entry.space)) return;
-    const auto old = ValueReference::decode(entry.key, stored);
-    if (!old || !accounts_.contains(old->file)) return;
-    draft.account(accounts_, old->file).on_death(old->size);
-    draft.changes.push_back(
-        {.entry = entry, .file = old->file, .bytes = old->size, .is_death = true});
+    if (holds_user_data(entry.space)) count_death(entry, stored, draft);
   });
+}
+
+void ValueFiles::count_death(const Table::Entry& entry, BytesView stored, Draft& draft) const {
+  const auto old = ValueReference::decode(entry.key, stored);
+  if (!old || !accounts_.contains(old->file)) return;
+  draft.account(accounts_, old->file).on_death(old->size);
+  draft.changes.push_back(
+      {.entry = entry, .file = old->file, .bytes = old->size, .is_death = true});
 }
 
 Result<void> ValueFiles::place_values(const Commit& commit, Draft& draft) {

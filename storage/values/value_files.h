@@ -15,6 +15,7 @@
 #include "base/env/file.h"
 #include "base/ids.h"
 #include "storage/logged_value.h"
+#include "storage/records/key.h"
 #include "storage/table/table.h"
 #include "storage/values/packer.h"
 #include "storage/values/value_ledger.h"
@@ -111,6 +112,17 @@ class ValueFiles {
   /// Errors: those of Table::commit().
   [[nodiscard]] Result<void> commit(Commit commit);
 
+  struct Cut {
+    KeyRange records;
+    /// One call cuts about this many entries, or limits::checkpoint_part_bytes of living records.
+    std::size_t entries = 0;
+    /// This range is cut in one commit with the last records.
+    std::optional<Table::Range> with_last = {};
+  };
+  /// Cuts the first records of a range out of the table, and counts their large values as dead.
+  /// Returns the key at which the rest begins, or an empty key. Errors: those of Table::cut().
+  [[nodiscard]] Result<Bytes> cut_some(const Cut& cut);
+
   /// Sets a file's account. If `account` is nullopt, removes the file and its account. `notes` are
   /// committed with that.
   [[nodiscard]] Result<void> settle(std::uint64_t file,
@@ -153,6 +165,8 @@ class ValueFiles {
 
   [[nodiscard]] bool is_large(const Table::Entry& entry) const;
   [[nodiscard]] Result<void> count_deaths(Draft& draft) const;
+  void count_death(const Table::Entry& entry, BytesView stored, Draft& draft) const;
+  [[nodiscard]] Result<void> store(Commit commit, Draft& draft);
   [[nodiscard]] Result<void> place_values(const Commit& commit, Draft& draft);
   [[nodiscard]] std::optional<ValueReference> keep(const LoggedValue& logged);
   [[nodiscard]] Result<ValueReference> copy(BytesView value, Draft& draft);

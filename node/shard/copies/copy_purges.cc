@@ -85,6 +85,7 @@ std::vector<Wanted> CopyPurges::wanted(const wire::PurgeList& message, WallTime 
     out.push_back({.key = std::move(range.from),
                    .to = std::move(range.to),
                    .records = limits::scan_page_records + 1,
+                   .entries = limits::walk_page_entries,
                    .detail = Detail::outline});
   }
   return out;
@@ -114,9 +115,13 @@ Result<CopyPurges::Listed> CopyPurges::list(const wire::PurgeList& message, Wall
     return true;
   };
   std::vector<KeyRange> read;
+  Wanted part{.entries = limits::walk_page_entries, .detail = Detail::outline};
   for (const KeyRange& range : page.ranges) {
-    const auto scanned = store_.skim(Detail::outline, Space::records, range.from, range.to, visit);
-    if (!scanned) return std::unexpected(scanned.error());
+    part.key = range.from;
+    part.to = range.to;
+    const auto unread = store_.skim_some(part, visit);
+    if (!unread) return std::unexpected(unread.error());
+    if (!unread->empty()) reach = *unread;
     read.push_back({.from = range.from, .to = reach.empty() ? range.to : reach});
     if (!reach.empty()) break;
   }

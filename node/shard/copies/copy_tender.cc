@@ -1,6 +1,7 @@
 #include "node/shard/copies/copy_tender.h"
 
 #include <utility>
+#include <vector>
 
 #include "base/limits.h"
 
@@ -24,8 +25,10 @@ CopyTender::CopyTender(const Walker::Parts& parts, HeldCopies& copies,
 }
 
 void CopyTender::on_wake() {
-  if (should_yield_()) return walker_.wake_after(yield_pause);
-  walker_.read_ahead(copies_.wanted_by_tend(), [this] { step(); });
+  // A step that reads nothing costs little, and a change of owners may wait for it.
+  std::vector<Wanted> pages = copies_.wanted_by_tend();
+  if (!pages.empty() && should_yield_()) return walker_.wake_after(yield_pause);
+  walker_.read_ahead(std::move(pages), [this] { step(); });
 }
 
 void CopyTender::step() {
@@ -34,6 +37,8 @@ void CopyTender::step() {
       return;
     case HeldCopies::Tended::more:
       return walker_.wake_after(limits::copy_tend_pause);
+    case HeldCopies::Tended::waiting:
+      return walker_.wake_after(yield_pause);
     case HeldCopies::Tended::refused:
       return walker_.wake_after(refused_pause);
   }

@@ -8,8 +8,8 @@
 namespace coterie {
 
 /// Calls HeldCopies::tend() repeatedly to erase records that are no longer needed after a change of
-/// owners, one batch per call. Pauses while client requests are waiting. Not thread-safe. The
-/// constructor's arguments must outlive this object.
+/// owners, one step per call. Steps that read records give way to client requests. Not thread-safe.
+/// The constructor's arguments must outlive this object.
 class CopyTender {
  public:
   CopyTender(const Walker::Parts& parts, HeldCopies& copies, std::function<bool()> should_yield);

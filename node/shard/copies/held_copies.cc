@@ -40,7 +40,7 @@ void HeldCopies::set_epoch(std::shared_ptr<const Epoch> epoch, NodeId self, Shar
   if (is_start && doubt_.exists(*epoch_)) {
     for (auto& [partition, copy] : copies_) copy.set_doubt(!doubt_.has_ended(partition));
   }
-  let_go(shard, shards);
+  let_go(shard, shards, is_start);
   for (auto& [partition, copy] : copies_) {
     // After a power loss, a copy is normally compared with the other copies first. An owner
     // that is the only one, or the last that is not removed, serves the records that it has.
@@ -52,8 +52,7 @@ void HeldCopies::set_epoch(std::shared_ptr<const Epoch> epoch, NodeId self, Shar
     // may have missed writes for which only a former owner had hints.
     if (may_have_shrunk && on_gained_) on_gained_(partition);
   }
-  const bool has_work = !purges_.emptying().empty() || left_.next_to_erase();
-  if (has_work && on_work_) on_work_();
+  if (has_work() && on_work_) on_work_();
 }
 
 Result<void> HeldCopies::check_serving() const {
@@ -193,7 +192,7 @@ void HeldCopies::hold(PartitionId partition, const std::vector<PartitionId>& dam
     // This node lost the partition and regained it, but missed the epochs in between, so it still
     // has its old copy. Start over with a new copy. That copy needs a new actor, because the old
     // actor's dots may no longer be stored here.
-    drop(partition);
+    forget(partition);
     copy = nullptr;
   }
   replica::FenceState next{.configuration = std::max(known.configuration, configuration),
@@ -203,7 +202,7 @@ void HeldCopies::hold(PartitionId partition, const std::vector<PartitionId>& dam
   fences_.set(partition, next);
   if (copy == nullptr) {
     const ActorId actor{is_planted("kept actor") ? self_.low ^ partition.value : random_.next()};
-    add(partition, actor, is_damaged);
+    add(partition, actor, is_damaged, is_regained || next.is_filling);
     copy = find(partition);
     copy->set_held_since(now);
   }
@@ -228,9 +227,11 @@ void HeldCopies::hold(PartitionId partition, const std::vector<PartitionId>& dam
   if (is_news) fences_.store(partition);
 }
 
-void HeldCopies::add(PartitionId partition, ActorId actor, bool is_damaged) {
+/// `is_new` says that a change of owners fills the copy.
+void HeldCopies::add(PartitionId partition, ActorId actor, bool is_damaged, bool is_new) {
   const auto stored = load_purge_state(store_, partition);
-  const auto state = stored.value_or(replica::PurgeState{});
+  auto state = stored.value_or(replica::PurgeState{});
+  if (state.is_emptying && !is_new) state.is_destroyed = true;
   const bool is_unsure = is_damaged || !stored || state.is_destroyed;
   const auto place = copies_.emplace(
       partition,
@@ -241,7 +242,9 @@ void HeldCopies::add(PartitionId partition, ActorId actor, bool is_damaged) {
   votes_.add(copy);
   by_partition_[partition.value] = &copy;
   purges_.add(partition, state);
-  if (!purges_.empty(copy, range(partition))) copy.set_state(replica::CopyState::unsure);
+  if (purges_.empty(copy) && !purges_.is_emptying(partition)) return;
+  copy.set_state(replica::CopyState::unsure);
+  if (!is_unsure) sound_once_empty_.insert(partition);
 }
 
 /// Starts an empty copy when `change` makes this node an owner. Any records left from an earlier
@@ -253,7 +256,7 @@ void HeldCopies::gain(replica::PartitionCopy& copy, replica::FenceState& fence,
   // If the copy is unsure, keep it from voting on register changes for now. This node may have
   // begun to fill the copy earlier, and then lost its data along with the ballots that it had
   // promised.
-  (void)pause_votes(copy);
+  if (!sound_once_empty_.contains(partition)) (void)pause_votes(copy);
   // The sources of a new copy have the current configuration.
   (void)votes_.note_caught_up(copy);
   const bool is_cut_over = change.stage == Stage::cut_over;
@@ -271,47 +274,41 @@ void HeldCopies::gain(replica::PartitionCopy& copy, replica::FenceState& fence,
   copy.set_state(replica::CopyState::unsure);
   // A new copy cannot have lost data in an earlier power loss.
   (void)doubt_.end(copy);
-  if (!is_cut_over) {
-    (void)empty_to_fill(copy);
-  } else if (purges_.empty(copy, range(partition))) {
-    (void)store_.clear_damage(partition);
+  if (is_cut_over) {
+    sound_once_empty_.erase(partition);
+    if (purges_.empty(copy)) (void)store_.clear_damage(partition);
+  } else {
+    sound_once_empty_.insert(partition);
+    if (purges_.empty(copy) && !purges_.is_emptying(partition)) on_emptied(copy, true);
   }
 }
 
-/// Prepares a new copy for filling: erases one batch of the records left from an earlier ownership.
-/// Later calls erase the rest, so that the shard can serve requests in between. Until all are
-/// erased, the copy answers no reads and receives no records.
-Result<void> HeldCopies::empty_to_fill(replica::PartitionCopy& copy) {
-  const PartitionId partition = copy.partition();
-  if (auto done = purges_.empty_some(copy, range(partition)); !done) return done;
-  if (purges_.is_emptying(partition)) return {};
-  copy.set_state(replica::CopyState::filling);
-  return {};
-}
-
-void HeldCopies::drop(PartitionId partition) {
+void HeldCopies::forget(PartitionId partition) {
   copies_.erase(partition);
   by_partition_[partition.value] = nullptr;
   horizons().forget(partition);
   purges_.forget(partition);
   began_empty_.erase(partition);
+  sound_once_empty_.erase(partition);
 }
 
 /// Gives up the copies of partitions that this node no longer owns, including any left from an
 /// earlier run. A copy's records are erased only once the partition's change of owners has ended
 /// and the new fence is durable.
-void HeldCopies::let_go(ShardIndex shard, std::uint16_t shards) {
+void HeldCopies::let_go(ShardIndex shard, std::uint16_t shards, bool is_start) {
   for (std::uint32_t at = shard.value; at < epoch_->partitions(); at += shards) {
     const PartitionId partition{at};
     const bool may_delete = transition::may_delete_copy(epoch_->at(partition), self_);
     if (!may_delete && epoch_->holds(self_, partition)) continue;
     const auto* tree = store_.tree(partition);
     const auto* copy = find(partition);
-    if (copy == nullptr && (tree == nullptr || tree->root().records == 0)) continue;
+    const bool is_empty = copy == nullptr && (tree == nullptr || tree->root().records == 0);
+    // The last run may have ended between a drop and the erasure of the fence.
+    if (is_empty && !(is_start && left_.was_interrupted(partition))) continue;
     const auto known = copy != nullptr ? fences_.newest(partition) : fences_.load(partition);
     const bool was_whole = copy != nullptr && copy->state() == replica::CopyState::full;
     left_.add(partition, was_whole ? std::optional(copy->purged()) : std::nullopt);
-    if (copy != nullptr) drop(partition);
+    if (copy != nullptr) forget(partition);
     if (!may_delete) continue;
     const auto configuration = std::max(known.configuration, epoch_->configuration(partition));
     if (fenced(partition) >= configuration) {
@@ -323,27 +320,43 @@ void HeldCopies::let_go(ShardIndex shard, std::uint16_t shards) {
   }
 }
 
-std::vector<Wanted> HeldCopies::wanted_by_tend() const {
-  for (const auto& [partition, reached] : purges_.emptying()) {
-    if (filling(partition)) return {page_to_erase(range(partition), reached)};
+std::optional<PartitionId> HeldCopies::next_to_empty() const {
+  for (const PartitionId partition : purges_.emptying()) {
+    if (!store_.is_dropping(partition)) return partition;
   }
+  return std::nullopt;
+}
+
+std::vector<Wanted> HeldCopies::wanted_by_tend() const {
+  if (next_to_empty()) return {};
   const auto next = left_.next_to_erase();
-  if (!next) return {};
-  return {left_.next_page(*next, range(*next))};
+  const auto page = next ? left_.next_page(*next, range(*next)) : std::nullopt;
+  return page ? std::vector{*page} : std::vector<Wanted>();
 }
 
 HeldCopies::Tended HeldCopies::tend() {
   if (stopped_) return Tended::all;
-  for (const auto& [partition, reached] : purges_.emptying()) {
-    if (!filling(partition)) continue;
-    return empty_to_fill(*find(partition)) ? Tended::more : Tended::refused;
+  if (const auto next = next_to_empty()) {
+    auto& copy = *find(*next);
+    if (!purges_.empty(copy)) return Tended::refused;
+    if (!purges_.is_emptying(*next)) on_emptied(copy, filling(*next).has_value());
+    return Tended::more;
   }
-  const auto next = left_.next_to_erase();
-  if (!next) return Tended::all;
-  if (!left_.erase_some(*next, range(*next))) return Tended::refused;
-  if (left_.contains(*next)) return Tended::more;
-  ++counters_.dropped_copies;
-  return left_.next_to_erase() ? Tended::more : Tended::all;
+  if (const auto next = left_.next_to_erase()) {
+    if (!left_.step(*next, range(*next))) return Tended::refused;
+    if (!left_.contains(*next)) ++counters_.dropped_copies;
+    return has_work() ? Tended::more : Tended::all;
+  }
+  return has_work() ? Tended::waiting : Tended::all;
+}
+
+/// Lets a new copy be filled. Any other copy stays unsure, and its refill begins again.
+void HeldCopies::on_emptied(replica::PartitionCopy& copy, bool is_filling) {
+  if (sound_once_empty_.erase(copy.partition()) > 0 && is_filling) {
+    copy.set_state(replica::CopyState::filling);
+  } else if (on_damage_) {
+    on_damage_(copy.partition(), {});
+  }
 }
 
 Result<coordinator::LocalRead> HeldCopies::read_left(PartitionId partition, BytesView key) const {
@@ -405,7 +418,8 @@ void HeldCopies::heard_of_purge(PartitionId partition, Generation purged) {
   redraw(*copy);
   // Erase all of the copy's records, because the other owners may have purged some of them.
   purges_.begin_emptying(*copy);
-  (void)purges_.empty(*copy, range(partition));
+  (void)purges_.empty(*copy);
+  if (has_work() && on_work_) on_work_();
   if (on_damage_) on_damage_(partition, {});
 }
 
@@ -413,13 +427,8 @@ Result<LogPosition> HeldCopies::refilled(PartitionId partition) {
   auto* copy = find(partition);
   if (copy == nullptr) return fail(ErrorCode::not_owner, "this node has no copy of the partition");
   if (purges_.is_emptying(partition)) {
-    // The copy was filled while old records were still in it. Some of these may have been deleted
-    // and purged elsewhere, so the copy must be emptied and filled again.
-    if (auto emptied = purges_.empty(*copy, range(partition)); !emptied) {
-      return std::unexpected(emptied.error());
-    }
     return fail(ErrorCode::unsure,
-                "old records were still in this copy; it is empty and must be filled again");
+                "the old records of this copy are still being removed; try again later");
   }
   if (copy->is_in_doubt()) {
     if (auto ended = doubt_.end(*copy); !ended) return std::unexpected(ended.error());

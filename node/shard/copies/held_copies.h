@@ -163,10 +163,11 @@ class HeldCopies {
     /// epoch.
     all,
     more,     ///< more old records must be erased: call tend() again
+    waiting,  ///< the store is still dropping records: call tend() again soon
     refused,  ///< the store cannot be read or written: call tend() again later
   };
-  /// Erases one batch of old records, either from a copy that must start empty or from a partition
-  /// that this node no longer owns.
+  /// Does one short step for a copy that must start empty, or for a partition that this node no
+  /// longer owns.
   [[nodiscard]] Tended tend();
   /// Describes the records that the next call of tend() reads.
   [[nodiscard]] std::vector<Wanted> wanted_by_tend() const;
@@ -202,18 +203,20 @@ class HeldCopies {
   /// `unsure` until they are refilled.
   [[nodiscard]] const std::set<PartitionId>& destroyed() const { return purges_.destroyed(); }
   /// Call this when a possibly incomplete copy has received everything that the other owners hold.
-  /// The copy then answers reads again. Errors: not_owner; any store error; unsure (the copy still
-  /// had stale records and has now been emptied, so it must be refilled).
+  /// The copy then answers reads again. Errors: not_owner; any store error; unsure (the copy is
+  /// still being emptied, and must be refilled after that).
   [[nodiscard]] Result<LogPosition> refilled(PartitionId partition);
 
  private:
-  void add(PartitionId partition, ActorId actor, bool is_damaged);
-  void drop(PartitionId partition);
+  void add(PartitionId partition, ActorId actor, bool is_damaged, bool is_new);
+  void forget(PartitionId partition);
   void hold(PartitionId partition, const std::vector<PartitionId>& damaged, Instant now);
   void gain(replica::PartitionCopy& copy, replica::FenceState& fence, const Change& change);
-  Result<void> empty_to_fill(replica::PartitionCopy& copy);
+  void on_emptied(replica::PartitionCopy& copy, bool is_filling);
+  [[nodiscard]] bool has_work() const { return !purges_.emptying().empty() || left_.has_work(); }
   Result<void> pause_votes(replica::PartitionCopy& copy);
-  void let_go(ShardIndex shard, std::uint16_t shards);
+  void let_go(ShardIndex shard, std::uint16_t shards, bool is_start);
+  [[nodiscard]] std::optional<PartitionId> next_to_empty() const;
   void on_fence_durable(PartitionId partition, ConfigurationNumber configuration);
   [[nodiscard]] replica::CopyState sound_state(PartitionId partition) const;
   [[nodiscard]] KeyRange range(PartitionId partition) const;
@@ -228,6 +231,8 @@ class HeldCopies {
   std::vector<replica::PartitionCopy*> by_partition_;
   // Copies that are being filled and were empty when this process opened them.
   std::set<PartitionId> began_empty_;
+  // Copies that are unsure only because they are being emptied.
+  std::set<PartitionId> sound_once_empty_;
   CopyFences fences_;
   CopyDoubt doubt_;
   PurgeStates purges_;

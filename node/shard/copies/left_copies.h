@@ -35,23 +35,42 @@ class LeftCopies {
   /// LocalReplica::read_left().
   [[nodiscard]] Result<coordinator::LocalRead> read(PartitionId partition, BytesView key) const;
 
-  /// Marks the partition's records as ready to be erased, so that next_to_erase() can choose it.
-  void allow_erasing(PartitionId partition) { left_.at(partition).may_be_erased = true; }
-  /// Returns the first partition whose records may be erased, or nullopt if there is none.
+  /// Marks the partition's records as ready to be erased.
+  void allow_erasing(PartitionId partition);
+  /// Returns true if the store has the note of a drop that has not ended.
+  [[nodiscard]] bool was_interrupted(PartitionId partition) const;
+  /// Returns true if the records of any partition may be erased, and are not gone yet.
+  [[nodiscard]] bool has_work() const;
+  /// Returns a partition for which step() can do something now, or nullopt if there is none.
   [[nodiscard]] std::optional<PartitionId> next_to_erase() const;
-  /// Describes the records that the next call of erase_some() erases.
-  [[nodiscard]] Wanted next_page(PartitionId partition, const KeyRange& range) const;
-  /// Erases one batch of the partition's records. After the last batch, it also erases the fence
-  /// and forgets the partition. `range` is the whole partition. Errors: those of the store.
-  [[nodiscard]] Result<void> erase_some(PartitionId partition, const KeyRange& range);
+  /// Describes the records that the next step() reads. `range` is the whole partition.
+  [[nodiscard]] std::optional<Wanted> next_page(PartitionId partition, const KeyRange& range) const;
+  /// Takes the partition one step further. The last step erases the fence and forgets the
+  /// partition. Errors: those of the store.
+  [[nodiscard]] Result<void> step(PartitionId partition, const KeyRange& range);
 
  private:
+  enum class Phase : std::uint8_t {
+    kept,
+    /// The records of indexed buckets are erased one by one, which also erases their entries.
+    unlisting,
+    dropping,
+  };
   struct Left {
     std::optional<Generation> purged;
-    bool may_be_erased = false;
-    /// Reading ahead begins here, because the table keeps erased records until a checkpoint.
+    Phase phase = Phase::kept;
+    /// An index may have been built while an earlier drop hid the records. So only a scrub can
+    /// correct the indexes.
+    bool is_repeated = false;
+    // The phase `unlisting` begins again when an index is added.
     Bytes next_key;
+    std::uint64_t newest_index = 0;
   };
+
+  [[nodiscard]] Result<Bytes> unlist(const Wanted& page);
+  [[nodiscard]] Result<void> begin_drop(PartitionId partition);
+  [[nodiscard]] Result<void> finish(PartitionId partition);
+  [[nodiscard]] Write emptying_write(PartitionId partition, bool is_emptying) const;
 
   Store& store_;
   RecordWriter& writer_;

@@ -13,6 +13,7 @@
 namespace coterie {
 namespace {
 
+/// Also returns false if the store has too many dead entries to tell.
 bool has_no_records(const Store& store) {
   if (store.status().records != 0) return false;
   // That number leaves out the registers that have only promised a ballot.
@@ -21,7 +22,9 @@ bool has_no_records(const Store& store) {
     is_empty = false;
     return false;
   };
-  return store.skim(Detail::key, Space::records, {}, {}, visit) && is_empty;
+  Wanted all{.entries = limits::walk_page_entries, .detail = Detail::key};
+  const auto unread = store.skim_some(all, visit);
+  return unread && unread->empty() && is_empty;
 }
 
 }  // namespace

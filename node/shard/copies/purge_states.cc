@@ -1,13 +1,6 @@
 #include "node/shard/copies/purge_states.h"
 
-#include <algorithm>
-#include <cstdint>
 #include <span>
-#include <utility>
-
-#include "base/limits.h"
-#include "storage/engine/shard_trees.h"
-#include "storage/walker.h"
 
 namespace coterie {
 
@@ -25,29 +18,15 @@ Write purge_state_write(PartitionId partition, const replica::PurgeState& state)
           .frees_room = true};
 }
 
-Wanted page_to_erase(const KeyRange& range, BytesView from) {
-  return {.key = Bytes(std::max<BytesView>(range.from, from)),
-          .to = range.to,
-          .records = limits::batch_writes,
-          .bytes = SIZE_MAX,
-          .detail = Detail::outline};
-}
-
-Result<Bytes> erase_page(const Store& store, const Wanted& page, std::vector<Write>& out) {
-  return walk_page(store, page, [&out](BytesView key, BytesView value) {
-    out.push_back({.key = Bytes(key), .old_leaf_hash = stored_leaf_hash(key, value)});
-    return Visit::go_on;
-  });
-}
-
 void PurgeStates::add(PartitionId partition, const replica::PurgeState& state) {
   if (state.is_destroyed) destroyed_.insert(partition);
-  if (state.is_emptying) emptying_[partition];
+  if (state.is_emptying) emptying_.insert(partition);
 }
 
 void PurgeStates::forget(PartitionId partition) {
   destroyed_.erase(partition);
   emptying_.erase(partition);
+  dropped_.erase(partition);
 }
 
 Write PurgeStates::write_of(const replica::PartitionCopy& copy, bool is_emptying) const {
@@ -75,26 +54,26 @@ Result<LogPosition> PurgeStates::raise(replica::PartitionCopy& copy, Generation 
 }
 
 void PurgeStates::begin_emptying(const replica::PartitionCopy& copy) {
-  emptying_[copy.partition()];
+  emptying_.insert(copy.partition());
+  dropped_.erase(copy.partition());
   (void)keep(copy);
 }
 
-Result<void> PurgeStates::empty_some(const replica::PartitionCopy& copy, const KeyRange& range) {
+Result<void> PurgeStates::empty(const replica::PartitionCopy& copy) {
   const PartitionId partition = copy.partition();
-  std::vector<Write> writes;
-  const auto next = erase_page(store_, page_to_erase(range, emptying_.at(partition)), writes);
-  if (!next) return std::unexpected(next.error());
-  if (next->empty()) writes.push_back(write_of(copy, false));
-  if (auto done = writer_.write(writes); !done) return std::unexpected(done.error());
-  emptying_[partition] = *next;
-  if (next->empty()) emptying_.erase(partition);
-  return {};
-}
-
-Result<void> PurgeStates::empty(const replica::PartitionCopy& copy, const KeyRange& range) {
-  while (is_emptying(copy.partition())) {
-    if (auto done = empty_some(copy, range); !done) return done;
+  if (!is_emptying(partition)) return {};
+  // A tree leaves out damaged records, and registers that have only promised a ballot. Neither can
+  // bring old data back.
+  const PartitionTree* tree = store_.tree(partition);
+  if (!dropped_.contains(partition) && tree != nullptr && tree->root().records > 0) {
+    if (auto done = writer_.drop(partition); !done) return done;
   }
+  dropped_.insert(partition);
+  if (store_.is_dropping(partition)) return {};
+  Write write = write_of(copy, false);
+  if (auto done = store_.append({&write, 1}); !done) return std::unexpected(done.error());
+  emptying_.erase(partition);
+  dropped_.erase(partition);
   return {};
 }
 

@@ -1,15 +1,12 @@
 #pragma once
 
-#include <map>
 #include <set>
-#include <vector>
 
 #include "base/error.h"
 #include "base/ids.h"
 #include "node/replica/partition_copy.h"
 #include "node/replica/purge_state.h"
 #include "node/shard/copies/record_writer.h"
-#include "storage/records/key.h"
 #include "storage/store.h"
 
 namespace coterie {
@@ -19,11 +16,6 @@ namespace coterie {
 [[nodiscard]] Result<replica::PurgeState> load_purge_state(const Store& store,
                                                            PartitionId partition);
 [[nodiscard]] Write purge_state_write(PartitionId partition, const replica::PurgeState& state);
-/// Describes the first limits::batch_writes records of the range that do not lie before `from`.
-[[nodiscard]] Wanted page_to_erase(const KeyRange& range, BytesView from = {});
-/// Adds writes that erase the records of the page to `out`. Returns what walk_page() returns.
-[[nodiscard]] Result<Bytes> erase_page(const Store& store, const Wanted& page,
-                                       std::vector<Write>& out);
 
 /// Keeps the purge state of each copy on disk: the copy's generation, which all owners raise before
 /// a purge, and the generation of the last purge that it applied.
@@ -53,20 +45,16 @@ class PurgeStates {
   void set_destroyed(PartitionId partition) { destroyed_.insert(partition); }
   void clear_destroyed(PartitionId partition) { destroyed_.erase(partition); }
 
-  /// Returns the partitions whose copies are being emptied. Each maps to a key that shows the
-  /// progress: all records before that key have been erased.
-  [[nodiscard]] const std::map<PartitionId, Bytes>& emptying() const { return emptying_; }
+  /// Returns the partitions whose copies are being emptied.
+  [[nodiscard]] const std::set<PartitionId>& emptying() const { return emptying_; }
   [[nodiscard]] bool is_emptying(PartitionId partition) const {
     return emptying_.contains(partition);
   }
+  /// Notes that the copy must be emptied, also in the log. Call empty() next.
   void begin_emptying(const replica::PartitionCopy& copy);
-  /// Erases the next batch of records from a copy that is being emptied. `range` must cover the
-  /// whole partition. After the last batch, emptying() no longer lists the partition.
-  [[nodiscard]] Result<void> empty_some(const replica::PartitionCopy& copy, const KeyRange& range);
-  /// Erases all records of the copy synchronously. This can be slow, but is needed only for a copy
-  /// that was lost or restored to an older state. After a failure, the caller must retry before the
-  /// copy serves reads.
-  [[nodiscard]] Result<void> empty(const replica::PartitionCopy& copy, const KeyRange& range);
+  /// Drops the records of a copy that is being emptied, which hides them at once. Call this again
+  /// until is_emptying() returns false. Errors: those of the store.
+  [[nodiscard]] Result<void> empty(const replica::PartitionCopy& copy);
 
  private:
   [[nodiscard]] Write write_of(const replica::PartitionCopy& copy, bool is_emptying) const;
@@ -74,7 +62,8 @@ class PurgeStates {
   Store& store_;
   RecordWriter& writer_;
   std::set<PartitionId> destroyed_;
-  std::map<PartitionId, Bytes> emptying_;
+  std::set<PartitionId> emptying_;
+  std::set<PartitionId> dropped_;  // those of `emptying_` whose drop has begun
 };
 
 }  // namespace coterie

@@ -170,6 +170,11 @@ Result<LogPosition> RecordWriter::drop_damaged(BytesView key) {
   return append({writes_.data(), 1}, std::nullopt, true);
 }
 
+Result<void> RecordWriter::drop(PartitionId partition) {
+  if (auto* indexes = std::get<index::Indexes*>(listeners_)) indexes->note_drop(partition);
+  return store_.drop(partition);
+}
+
 /// Returns true if the new record is smaller than the stored one. The promise for a delete counts
 /// as smaller: it adds only a ballot, and the delete must work when the reserve is spent.
 bool RecordWriter::is_smaller(const Replacement& replacement) const {

@@ -68,6 +68,12 @@ class RecordWriter {
   /// takes tombstones and writes with `uses_reserve`, as long as its reserve lasts.
   [[nodiscard]] Result<LogPosition> replace(const Replacement& replacement);
   [[nodiscard]] Result<LogPosition> drop_damaged(BytesView key);
+  /// Like Store::drop(), but also has the indexes scrubbed that may list the records.
+  [[nodiscard]] Result<void> drop(PartitionId partition);
+  /// Returns null until set_indexes() is called.
+  [[nodiscard]] const index::Indexes* indexes() const {
+    return std::get<index::Indexes*>(listeners_);
+  }
 
  private:
   /// `is_change` says that `writes` is the first element of writes_, and that feeds note it.

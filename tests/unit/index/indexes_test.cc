@@ -153,6 +153,24 @@ TEST_CASE("a build answers no query, and goes on after a restart where it was") 
   CHECK(store.count({.equal = {number_value("3")}}) == 300);
 }
 
+TEST_CASE("the entries of a dropped partition go by themselves") {
+  Shop store;
+  for (int i = 0; i < 600; ++i) store.put(std::to_string(i), {"1"});
+  SUBCASE("of a built index") {}
+  SUBCASE("of an index that is being built") {
+    store.copy.learn(with_index(without_index(store.copy.epoch()), {"."}));
+    while (store.copy.indexes().status().back().counts.entries == 0) store.copy.step();
+  }
+  store.copy.indexes().note_drop(PartitionId{0});
+  REQUIRE(store.copy.store.drop(PartitionId{0}));
+  store.copy.restart();
+  store.copy.finish();
+  const std::size_t left = store.copy.contents(Space::records).size();
+  CHECK(left < 600);
+  CHECK(store.keys_in(Section::entries) == left);
+  CHECK(std::cmp_equal(store.copy.counts().entries, left));
+}
+
 TEST_CASE("a dropped index leaves nothing behind, also after a restart") {
   Shop store({"."}, TermForm::hashed);
   for (int i = 0; i < 600; ++i) store.put(std::to_string(i), {"[1,2]"});

@@ -4,7 +4,7 @@ unit_storage = executable('unit_storage',
   'engine/log_damage_test.cc', 'engine/log_store_commit_test.cc', 'engine/log_store_crash_test.cc',
   'engine/log_store_full_test.cc', 'engine/log_store_open_test.cc', 'engine/log_store_test.cc',
   'engine/encryption_test.cc', 'engine/large_values_test.cc', 'engine/value_crash_test.cc',
-  'engine/counts_test.cc', 'engine/partition_sizes_test.cc',
+  'engine/counts_test.cc', 'engine/drops_test.cc', 'engine/partition_sizes_test.cc',
   'values/packer_test.cc', 'values/value_files_test.cc',
   'log/log_format_test.cc', 'log/log_writer_test.cc',
   'overlay/arena_test.cc', 'overlay/entry_tree_test.cc',
@@ -29,6 +29,7 @@ test('unit storage threads', executable('unit_storage_threads', 'forgetful_disk.
 foreach bug, file : {'no fdatasync': 'log_store_crash', 'unsynced values': 'value_crash', 'reused values': 'value_crash',
                      'dropped markers': 'run_table', 'stale drafts': 'run_table', 'unsynced run names': 'run_faults',
                      'unproven absence': 'run_damage', 'uncovered values': 'run_damage', 'uncounted losses': 'table_losses',
-                     'snapshot of later writes': 'snapshots', 'snapshot without values': 'snapshots'}
+                     'snapshot of later writes': 'snapshots', 'snapshot without values': 'snapshots',
+                     'early drop': 'drops', 'cut without deaths': 'drops', 'endless pages': 'drops', 'cut beside drafts': 'run_table'}
   plants += [['unit storage', bug, unit_storage, ['--abort-after=1', '--source-file=*/' + file + '_test.cc']]]
 endforeach

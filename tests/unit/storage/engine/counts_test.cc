@@ -196,7 +196,7 @@ TEST_CASE("a recount takes the writes before and after its place") {
   counts.change(key(3), {}, one);
   counts.change(key(4), one, {});
   counts.recount(key(3), one);
-  counts.finish_recount();
+  counts.end_recount_page({});
   CHECK(counts.is_counted(PartitionId{0}));
   CHECK(counts.total(BucketId{1}, 0) == RecordCounts{.records = 2, .bytes = 20});
 }

@@ -121,6 +121,28 @@ TEST_CASE("a table of runs equals its model after each commit, merge step and re
   }
 }
 
+TEST_CASE("a range that is cut stays empty, whatever merges are under way") {
+  for (std::uint64_t seed = 1; seed <= (test::is_small() ? 3 : 24); ++seed) {
+    CAPTURE(seed);
+    World world(seed);
+    const std::uint64_t keys = 100 + world.random.below(300);
+    for (int step = 0; step < 500; ++step) {
+      act_at_random(world, keys);
+      if (world.random.chance(0.1)) {
+        const auto first = static_cast<char>(world.random.below(255));
+        world.cut({.from = Bytes(1, first), .to = Bytes(1, static_cast<char>(first + 1))});
+      }
+      if (world.random.chance(0.01)) world.cut({.from = spread_key(world.random.next()), .to = {}});
+      if (world.random.chance(0.02)) world.table->reclaim();
+      world.check_contents();
+    }
+    world.table->cancel_compaction();
+    world.rest();
+    world.check_keys(keys);
+    world.check_no_leftovers();
+  }
+}
+
 TEST_CASE("a scan of any range finds the keys of the model, also of one partition key") {
   World world;
   const auto key_of = [](std::uint64_t group, std::uint64_t member) {

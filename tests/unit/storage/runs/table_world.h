@@ -96,6 +96,14 @@ struct TableWorld {
     REQUIRE_MESSAGE(done, (done ? "" : done.error().message));
   }
 
+  void cut(const Table::Range& range) {
+    REQUIRE(table->cut({&range, 1}, {}));
+    std::erase_if(model, [&](const auto& entry) {
+      const auto& [space, key] = entry.first;
+      return space == range.space && key >= range.from && (range.to.empty() || key < range.to);
+    });
+  }
+
   /// Returns writes or erasures of `count` keys out of `keys`. Most of them are records.
   [[nodiscard]] Changes draw(std::uint64_t count, std::uint64_t keys, double erased_share) {
     Changes changes;

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "node/index/indexes.h"
 #include "node/replica/fence_state.h"
 #include "node/shard/copies/local_copies.h"
 #include "storage/engine/shard_trees.h"
@@ -65,9 +66,9 @@ struct Side {
     return copies->mint(scope(partition), {.key = key, .put = put, .now = now}, coordinator::Tag{1})
         .has_value();
   }
-  std::size_t records() const {
+  std::size_t records(Space space = Space::records) const {
     std::size_t count = 0;
-    (void)store.scan(Space::records, {}, {}, [&count](BytesView, BytesView) {
+    (void)store.scan(space, {}, {}, [&count](BytesView, BytesView) {
       ++count;
       return true;
     });
@@ -162,16 +163,25 @@ TEST_CASE("a full node gives its copy away and has room again") {
   CHECK(owner.records() == 0);
 }
 
-TEST_CASE("the erasure of an old copy reads ahead behind the records that it has erased") {
+TEST_CASE("an old copy with an index is erased page by page, and takes its entries with it") {
   World world;
+  EpochContents contents = world.stable->contents();
+  contents.buckets[0].indexes = {{.id = 1, .name = "by", .fields = {"."}}};
   Side owner(world.leaving);
   owner.start(world.stable);
+  index::Indexes indexes(owner.store, owner.self);
+  indexes.set_epoch(std::make_shared<const Epoch>(Epoch::make(contents).value()));
+  indexes.kept().at(1).progress.phase = index::Phase::ready;
+  owner.held->writer().set_indexes(indexes);
   const auto key_of = [&](std::size_t i) { return world.key + std::to_string(100'000 + i); };
   for (std::size_t i = 0; i <= limits::batch_writes; ++i) {
-    Write write{.key = key_of(i), .value = encode_record(key_of(i), Record{})};
+    Record record{.siblings = {{.dot = {ActorId{1}, 1}, .value = "1"}}};
+    record.context.add(record.siblings[0].dot);
+    Write write{.key = key_of(i), .value = encode_record(key_of(i), record)};
     write.new_leaf_hash = stored_leaf_hash(write.key, *write.value);
-    REQUIRE(owner.store.append({&write, 1}));
+    REQUIRE(owner.held->writer().write({&write, 1}));
   }
+  REQUIRE(owner.records(Space::hints) == limits::batch_writes + 1);
   const auto cut = stepped(world.open, Step::cut_over);
   for (const auto& epoch : {world.open, cut, stepped(cut, Step::finish)}) {
     owner.hear(epoch);
@@ -182,6 +192,31 @@ TEST_CASE("the erasure of an old copy reads ahead behind the records that it has
   REQUIRE(pages.size() == 1);
   CHECK(pages[0].key > key_of(limits::batch_writes - 1));
   CHECK(pages[0].key <= key_of(limits::batch_writes));
+  owner.tend();
+  CHECK(owner.records() == 0);
+  CHECK(owner.records(Space::hints) == 0);
+}
+
+TEST_CASE("an old copy keeps its fence until it is dropped, and is emptied if it comes back") {
+  World world;
+  const auto finished = stepped(stepped(world.open, Step::cut_over), Step::finish);
+  Side owner(world.leaving);
+  owner.start(world.stable);
+  REQUIRE(owner.write(owner.scope(world.partition), world.key, world.record()));
+  owner.hear(finished);
+  owner.store.sync();
+  owner.store.set_drops_last(true);
+  owner.tend();
+  CHECK(owner.store.scanned_entries() == 0);
+  CHECK(owner.held->tend() == HeldCopies::Tended::waiting);
+  CHECK(*owner.store.get(Space::meta, replica::fence_state_key(world.partition)));
+  // The node restarts with an older ring, in which it owns the partition.
+  owner.start(world.stable, 6);
+  CHECK(owner.held->is_emptying(world.partition));
+  owner.store.set_drops_last(false);
+  owner.tend();
+  CHECK_FALSE(owner.held->is_emptying(world.partition));
+  CHECK(owner.held->copy(world.partition)->state() == replica::CopyState::unsure);
 }
 
 TEST_CASE("a new owner takes writes, and nobody reads there, until the change is cut over") {
@@ -373,32 +408,29 @@ TEST_CASE("a copy that is regained is another one, and begins empty") {
   CHECK(node.records() == 1);
 }
 
-TEST_CASE("what a regained copy held goes a batch at a time, and the copy counts after that") {
+TEST_CASE("a regained copy is dropped without a read, and counts after that") {
   World world;
   const auto finished = stepped(stepped(world.open, Step::cut_over), Step::finish);
   const auto back = opened(finished, world.partition, world.arriving, world.leaving);
-  constexpr std::size_t many = 2 * limits::batch_writes + 1;
   Side node(world.leaving);
   node.start(world.stable);
-  const KeyRange range = range_of(world.partition, world.stable->partitions());
-  for (std::size_t i = 0; i < many; ++i) {
-    Write write{.space = Space::records, .key = range.from + std::to_string(i), .value = "old"};
-    REQUIRE(node.store.append(std::span(&write, 1)));
-  }
+  REQUIRE(node.write(node.scope(world.partition), world.key, world.record()));
+  node.store.set_drops_last(true);
   node.hear(back);
-  CHECK(node.records() == many - limits::batch_writes);
+  CHECK(node.store.scanned_entries() == 0);
+  SUBCASE("in one run") {}
+  SUBCASE("through a restart") {
+    node.start(back, 6);
+  }
+  CHECK(node.held->tend() == HeldCopies::Tended::waiting);
   CHECK(node.held->is_emptying(world.partition));
   CHECK(node.write(node.scope(world.partition), world.key, world.record()).error().code ==
         ErrorCode::unsure);
-  SUBCASE("also through a restart") {
-    node.start(back, 6);
-  }
-  SUBCASE("while other records come") {
-    REQUIRE(node.held->tend() == HeldCopies::Tended::more);
-  }
+  CHECK_FALSE(node.held->refilled(world.partition));
+  node.store.set_drops_last(false);
   node.tend();
   CHECK_FALSE(node.held->is_emptying(world.partition));
-  CHECK(node.records() <= 1);  // only the record that arrived meanwhile may be left
+  CHECK(node.records() == 0);
   CHECK(node.write(node.scope(world.partition), world.key, world.record()));
 }
 

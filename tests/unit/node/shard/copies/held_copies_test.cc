@@ -99,21 +99,42 @@ TEST_CASE("a copy that a purge round finds restored is emptied instead of raised
   CHECK(world.store.get(Space::records, key)->has_value() == false);
 }
 
-TEST_CASE("a restored copy that could not be read when it was found is emptied before it counts") {
+TEST_CASE("a restored copy is empty at once, and its refill counts only after the drop") {
   World world;
   const Bytes key = world.key("a");
   const auto partition = world.scope(key).partition;
   REQUIRE(world.put(key, "deleted elsewhere", 1));
-  world.store.set_scan_failure(Error{.code = ErrorCode::io, .message = "the disk is broken"});
+  int new_refills = 0;
+  world.held.set_damage_handler([&](PartitionId, BytesView) { ++new_refills; });
+  world.store.set_drops_last(true);
   world.held.heard_of_purge(partition, Generation{5});
-  CHECK(world.held.unsure_copies() == 1);
-  CHECK_FALSE(world.held.refilled(partition));
-  world.store.set_scan_failure({});
-  CHECK_FALSE(world.held.refilled(partition));
   CHECK(world.store.get(Space::records, key)->has_value() == false);
+  CHECK(world.held.tend() == HeldCopies::Tended::waiting);
+  CHECK_FALSE(world.held.refilled(partition));
+  CHECK(new_refills == 1);
+  world.store.set_drops_last(false);
+  CHECK_FALSE(world.held.refilled(partition));
+  CHECK(world.held.tend() == HeldCopies::Tended::more);
+  CHECK(new_refills == 2);
   CHECK(world.held.unsure_copies() == 1);
   REQUIRE(world.held.refilled(partition));
   CHECK(world.held.unsure_copies() == 0);
+}
+
+TEST_CASE("a restored copy that could not be dropped when it was found is emptied later") {
+  World world;
+  const Bytes key = world.key("a");
+  const auto partition = world.scope(key).partition;
+  REQUIRE(world.put(key, "deleted elsewhere", 1));
+  world.store.set_state(StoreState::stopped, "the disk is broken");
+  world.held.heard_of_purge(partition, Generation{5});
+  CHECK(world.held.tend() == HeldCopies::Tended::refused);
+  world.store.set_state(StoreState::healthy, "");
+  CHECK_FALSE(world.held.refilled(partition));
+  CHECK(world.held.tend() == HeldCopies::Tended::more);
+  CHECK(world.store.get(Space::records, key)->has_value() == false);
+  CHECK(world.held.unsure_copies() == 1);
+  CHECK(world.held.refilled(partition));
 }
 
 TEST_CASE("after a loss of power reads of interval buckets are unsure until compared") {
