@@ -56,7 +56,7 @@ AntiEntropy::AntiEntropy(const Environment& environment, const Options& options,
       cpu_(std::max<std::uint64_t>(1, options.schedule.cpu_percent * ns_a_percent), cpu_burst_ns),
       damaged_({.copies = env_.copies,
                 .others = env_.others,
-                .owners = [this](PartitionId partition) { return other_owners(partition); },
+                .owners = [this](PartitionId partition) { return refill_sources(partition); },
                 .quorum = [this](PartitionId partition) { return quorum(partition); }}),
       verified_(env_.store),
       unchecked_(options.self),
@@ -154,12 +154,19 @@ void AntiEntropy::store_loss(bool has_loss) {
   (void)env_.store.append(std::span(&write, 1));
 }
 
+std::vector<NodeId> AntiEntropy::refill_sources(PartitionId partition) const {
+  const auto readers = epoch_->readers(partition);
+  std::vector<NodeId> out(readers.begin(), readers.end());
+  std::erase(out, options_.self);
+  return out;
+}
+
 RefillQuorum AntiEntropy::quorum(PartitionId partition) const {
   const auto smallest = transition::smallest_quorums(*epoch_);
   const auto w = epoch_->stage(partition) == Stage::cut_over ? smallest.new_w : smallest.w;
   const auto readers = epoch_->readers(partition);
   RefillQuorum out{
-      .groups = {{.others = other_owners(partition), .needed = readers.size() - w + 1}}};
+      .groups = {{.others = refill_sources(partition), .needed = readers.size() - w + 1}}};
   for (const auto site : transition::by_site(readers, epoch_->at(partition).reading_sites())) {
     out.groups.push_back({.others = {site.begin(), site.end()},
                           .needed = transition::meeting_majority(site.size())});
@@ -297,6 +304,8 @@ void AntiEntropy::add_refills(Instant now) {
   for (const NodeId node : schedule_.live_peers()) {
     Job job{.reason = RepairReason::refilling, .other = node, .bucket = {}};
     for (const auto& [partition, refill] : refills_) {
+      // The store would refuse the records.
+      if (env_.store.is_dropping(partition)) continue;
       const auto owners = other_owners(partition);
       const auto passes = refill.passes.find(node);
       const bool is_done = passes != refill.passes.end() && passes->second >= passes_of_a_refill;

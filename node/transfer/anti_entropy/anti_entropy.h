@@ -171,6 +171,8 @@ class AntiEntropy {
   [[nodiscard]] std::vector<NodeId> other_owners(PartitionId partition) const {
     return other_readers(*epoch_, partition, options_.self);
   }
+  /// Like other_owners(), but also if this node answers no reads, as while its copy is filled.
+  [[nodiscard]] std::vector<NodeId> refill_sources(PartitionId partition) const;
   [[nodiscard]] RefillQuorum quorum(PartitionId partition) const;
 
   Environment env_;
