@@ -63,7 +63,7 @@ sim_mix = executable('sim_mix',
 # The name of the test, its focus, and its numbers of seeds: usually, and at the small scale.
 foreach run : [
   ['mix', 'all', '8', '1'],
-  ['files', 'files', '30', '2'],
+  ['files', 'files', '60', '2'],
   ['feed', 'feed', '20', '1'],
   ['feed with lost notes', 'lost-notes', '4', '2'],
   ['sites', 'sites', '27', '1'],

@@ -28,6 +28,7 @@ constexpr auto scenarios = std::to_array<NamedScenario>({
     {"handoff", handoff_scenario::run, "--anti-entropy"},
     {"links", links_scenario::run},
     {"queries", queries_scenario::run, "--large"},
+    {"turns", turns_scenario::run},
     {"votes", votes_scenario::run},
 });
 

@@ -1,6 +1,6 @@
 sim_scenario = executable('sim_scenario', 'main.cc', 'balance.cc',
   'buckets.cc', 'changes.cc', 'clients.cc', 'clock.cc', 'departures.cc', 'epochs.cc', 'flushes.cc', 'handoff.cc', 'links.cc',
-  'queries.cc', 'votes.cc',
+  'queries.cc', 'turns.cc', 'votes.cc',
   cpp_args: test_args, implicit_include_directories: false,
   link_with: sim_cluster_lib, dependencies: [client, node, sim_env, plant])
 
@@ -8,7 +8,7 @@ foreach name, arguments : {
   'balance': 'balance --seeds 3 --small 1',
   'buckets': 'buckets --seeds 20 --small 2',
   'changes': 'changes --first 201 --seeds 200 --small 8',
-  'changes beside': 'changes --beside --first 901 --seeds 100 --small 8',
+  'changes beside': 'changes --beside --first 901 --seeds 300 --small 8',
   'changes registers': 'changes --first 10001 --seeds 60 --small 2',
   'changes resize': 'changes --first 1000001 --seeds 40 --small 2',
   'clients': 'clients --seeds 2 --small 1',
@@ -20,6 +20,7 @@ foreach name, arguments : {
   'anti-entropy': 'handoff --anti-entropy --seeds 30 --small 2',
   'links': 'links --seeds 54 --small 2',
   'cost of queries': 'queries --seeds 2 --small 1',
+  'turns': 'turns --seeds 4 --small 1',
   'votes': 'votes --seeds 12 --small 1',
 }
   test('sim ' + name, sim_scenario, args: arguments.split(), suite: 'sim', timeout: 600)

@@ -40,6 +40,9 @@ int run(const SeedArguments& arguments);
 namespace queries_scenario {
 int run(const SeedArguments& arguments);
 }
+namespace turns_scenario {
+int run(const SeedArguments& arguments);
+}
 namespace votes_scenario {
 int run(const SeedArguments& arguments);
 }
