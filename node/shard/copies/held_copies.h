@@ -151,8 +151,8 @@ class HeldCopies {
   /// Call this when a filling copy has received all records. Until then, a copy of a node that has
   /// lost data stays marked as damaged, and a cut-over makes it unsure. Store errors are passed on.
   [[nodiscard]] Result<void> note_filled(PartitionId partition);
-  /// Returns true while the copy's old records are being erased. Do not fill the copy during that
-  /// time, or the new records would be erased too.
+  /// Returns true while the copy's old records are being erased. The store refuses new records
+  /// meanwhile, so the copy cannot be filled.
   [[nodiscard]] bool is_emptying(PartitionId partition) const {
     return purges_.is_emptying(partition);
   }

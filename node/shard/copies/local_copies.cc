@@ -137,9 +137,7 @@ Result<LogPosition> LocalCopies::take(replica::PartitionCopy& copy, Generation g
     ++counters_.refused_records;
     return std::unexpected(merged.error());
   }
-  // A filling copy may have the generation of an interrupted purge, which not all its sources have.
-  const bool is_filling = copy.state() == replica::CopyState::filling;
-  if (merged->replaced_damaged && generation < (is_filling ? copy.purged() : copy.generation())) {
+  if (merged->replaced_damaged && generation < copy.generation()) {
     // Do not replace a damaged record with one that was read before the latest purge began. The
     // damaged record may have been a tombstone that the other owners are purging or have purged.
     // The incoming record could then bring the deleted value back.

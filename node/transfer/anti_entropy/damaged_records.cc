@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 
 #include "base/limits.h"
 #include "storage/records/record.h"
@@ -85,6 +86,7 @@ void DamagedRecords::take(NodeId from, const wire::ReplicaRecordsReply& reply) {
   gathered_->definite.insert(from);
   if (!reply.is_unsure) gathered_->full.insert(from);
   gathered_->generation = std::min(gathered_->generation, reply.generation);
+  gathered_->highest = std::max(gathered_->highest, reply.generation);
   if (answer.state == wire::RecordState::differing) gathered_->records.emplace_back(answer.record);
 }
 
@@ -92,6 +94,11 @@ void DamagedRecords::conclude() {
   const auto* copy = env_.copies.copy(gathered_->key.first);
   // Answers from an earlier configuration may lack a change that was chosen in it afterwards.
   const bool is_current = copy != nullptr && copy->configuration() == gathered_->configuration;
+  // No purge levels the generations during a change. So a filling copy also takes a record that
+  // comes with a low one, if an owner with a high one has the same record.
+  if (is_current && copy->state() == replica::CopyState::filling && are_answers_equal()) {
+    gathered_->generation = std::min(copy->generation(), gathered_->highest);
+  }
   if (is_current && gathered_->quorum.is_reached(gathered_->full, gathered_->definite) &&
       replace()) {
     keys_.erase(gathered_->key);
@@ -100,6 +107,12 @@ void DamagedRecords::conclude() {
     keys_.erase(gathered_->key);
   }
   gathered_.reset();
+}
+
+bool DamagedRecords::are_answers_equal() const {
+  const auto& records = gathered_->records;
+  return records.empty() ||
+         std::cmp_equal(std::ranges::count(records, records.front()), gathered_->definite.size());
 }
 
 bool DamagedRecords::replace() {

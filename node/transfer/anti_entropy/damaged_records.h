@@ -78,11 +78,13 @@ class DamagedRecords {
     std::set<NodeId> definite = {};
     ConfigurationNumber configuration = {};
     Generation generation;
+    Generation highest = {};  // the highest generation of the answers
     std::vector<Bytes> records;
   };
 
   void take(NodeId from, const wire::ReplicaRecordsReply& reply);
   void conclude();
+  [[nodiscard]] bool are_answers_equal() const;
   [[nodiscard]] bool replace();
 
   Environment env_;

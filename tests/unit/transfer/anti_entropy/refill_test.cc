@@ -92,35 +92,60 @@ TEST_CASE("a damaged record is made anew from the other owners, and its tree is 
   CHECK(world.are_equal());
 }
 
-TEST_CASE("a damaged record of a new owner is made anew from a quorum of the old ones") {
-  RepairWorld world(RepairWorld::off(), sample_epoch(4, world_partitions));
-  const Bytes key = world.key(7);
-  const PartitionId partition = world.partition_of(key);
+/// Four nodes. The side `fresh` is becoming an owner of the key `hit`.
+struct WithNewOwner : RepairWorld {
+  WithNewOwner() : RepairWorld(off(), sample_epoch(4, world_partitions)) {
+    for (std::size_t i = 0; i < 4; ++i) {
+      epoch->owns(node_id(i + 1), partition) ? old.push_back(i) : (void)(fresh = i);
+    }
+    EpochContents next = transition::following(*epoch);
+    const std::vector owners = {node_id(old[0] + 1), node_id(old[1] + 1), node_id(fresh + 1)};
+    REQUIRE(transition::open_change(next, {{.partition = partition, .new_owners = owners}}, {}));
+    adopt(std::move(next));
+  }
+
+  /// Returns the damaged record.
+  Bytes damage_at_new_owner() {
+    side(fresh).damage(hit);
+    side(fresh).held.note_damaged(partition, hit);
+    return side(fresh).record(hit);
+  }
+
+  const Bytes hit = key(7);
+  const PartitionId partition = partition_of(hit);
   std::vector<std::size_t> old;
   std::size_t fresh = 0;
-  for (std::size_t i = 0; i < 4; ++i) {
-    world.epoch->owns(node_id(i + 1), partition) ? old.push_back(i) : (void)(fresh = i);
-  }
-  EpochContents next = transition::following(*world.epoch);
-  const std::vector owners = {node_id(old[0] + 1), node_id(old[1] + 1), node_id(fresh + 1)};
-  REQUIRE(transition::open_change(next, {{.partition = partition, .new_owners = owners}}, {}));
-  world.adopt(std::move(next));
-  world.put(old[0], key, 1);
-  for (const std::size_t side : {old[1], old[2], fresh}) world.put(side, key, 2);
-  SUBCASE("that have its generation") {}
-  SUBCASE("after an interrupted purge") {
-    REQUIRE(world.side(fresh).held.raise_generation(partition, Generation{1}));
-  }
-  world.side(fresh).damage(key);
-  const Bytes bad = world.side(fresh).record(key);
-  world.kill(old[1]);
-  world.kill(old[2]);
-  world.side(fresh).held.note_damaged(partition, key);
+};
+
+TEST_CASE("a damaged record of a new owner is made anew from a quorum of the old ones") {
+  WithNewOwner world;
+  world.put(world.old[0], world.hit, 1);
+  for (const auto side : {world.old[1], world.old[2], world.fresh}) world.put(side, world.hit, 2);
+  world.kill(world.old[1]);
+  world.kill(world.old[2]);
+  const Bytes bad = world.damage_at_new_owner();
   world.run(2min);
-  CHECK(world.side(fresh).record(key) == bad);
-  world.revive(old[2]);
+  CHECK(world.side(world.fresh).record(world.hit) == bad);
+  world.revive(world.old[2]);
   world.run(2min);
-  CHECK(world.side(fresh).record(key) == RepairWorld::version(key, 2));
+  CHECK(world.side(world.fresh).record(world.hit) == RepairWorld::version(world.hit, 2));
+}
+
+TEST_CASE("a new owner takes a record of a low generation only if a higher one has it, too") {
+  WithNewOwner world;
+  world.put_all(world.hit, 1);
+  for (const auto side : {world.old[0], world.fresh}) {
+    REQUIRE(world.side(side).held.raise_generation(world.partition, Generation{1}));
+  }
+  Bytes expected = RepairWorld::version(world.hit, 1);
+  const Bytes bad = world.damage_at_new_owner();
+  SUBCASE("a purge was interrupted") {}
+  SUBCASE("a purge has erased the key, and the others were restored") {
+    world.side(world.old[0]).erase(world.hit);
+    expected = bad;
+  }
+  world.run(2min);
+  CHECK(world.side(world.fresh).record(world.hit) == expected);
 }
 
 TEST_CASE("less than a quorum's answers do not stand in for a damaged record") {
