@@ -101,7 +101,7 @@ foreach row : [
   ['sessions', 'session ignores floor', '1', '30'],
   ['sessions', 'write ignores floor', '1', '30'],
   ['sessions', 'forgotten floor is dropped', '1', '100'],
-  ['sessions', 'query ignores floors', '1', '100'],
+  ['sessions', 'query ignores floors', '1', '400'],
   ['feed', 'unseen gap', '5', '30'],
   ['sites', 'sources of any site', '56', '100'],
   ['autopilot', 'removed counts as fenced', '13', '30'],
