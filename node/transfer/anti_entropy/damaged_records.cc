@@ -83,6 +83,9 @@ void DamagedRecords::take(NodeId from, const wire::ReplicaRecordsReply& reply) {
   if (reply.answers.size() != 1) return;
   const auto& answer = reply.answers.front();
   if (answer.state == wire::RecordState::damaged) return;
+  // An owner that is behind a finished purge was restored from an old state.
+  const auto* copy = env_.copies.copy(gathered_->key.first);
+  if (copy != nullptr && reply.generation < copy->purged()) return;
   gathered_->definite.insert(from);
   if (!reply.is_unsure) gathered_->full.insert(from);
   gathered_->generation = std::min(gathered_->generation, reply.generation);
@@ -94,8 +97,8 @@ void DamagedRecords::conclude() {
   const auto* copy = env_.copies.copy(gathered_->key.first);
   // Answers from an earlier configuration may lack a change that was chosen in it afterwards.
   const bool is_current = copy != nullptr && copy->configuration() == gathered_->configuration;
-  // No purge levels the generations during a change. So a filling copy also takes a record that
-  // comes with a low one, if an owner with a high one has the same record.
+  // No purge levels the generations during a change. So for a filling copy, the highest generation
+  // counts if all answers are equal.
   if (is_current && copy->state() == replica::CopyState::filling && are_answers_equal()) {
     gathered_->generation = std::min(copy->generation(), gathered_->highest);
   }
@@ -111,8 +114,13 @@ void DamagedRecords::conclude() {
 
 bool DamagedRecords::are_answers_equal() const {
   const auto& records = gathered_->records;
-  return records.empty() ||
-         std::cmp_equal(std::ranges::count(records, records.front()), gathered_->definite.size());
+  if (records.empty()) return true;
+  // A digest leaves out the ballot that a register has promised.
+  const auto digest_of = [this](const Bytes& record) {
+    return peek_digest(gathered_->key.second, record).value_or(0);
+  };
+  const auto equal = std::ranges::count(records, digest_of(records.front()), digest_of);
+  return std::cmp_equal(equal, gathered_->definite.size());
 }
 
 bool DamagedRecords::replace() {

@@ -140,6 +140,10 @@ TEST_CASE("a new owner takes a record of a low generation only if a higher one h
   Bytes expected = RepairWorld::version(world.hit, 1);
   const Bytes bad = world.damage_at_new_owner();
   SUBCASE("a purge was interrupted") {}
+  SUBCASE("a purge has finished, and the others were restored") {
+    REQUIRE(world.side(world.fresh).held.adopt_purges(world.partition, {1}, {1}));
+    expected = bad;
+  }
   SUBCASE("a purge has erased the key, and the others were restored") {
     world.side(world.old[0]).erase(world.hit);
     expected = bad;
