@@ -52,7 +52,7 @@ void PartitionDrops::submit(Drop drop) {
   auto next = std::make_shared<Result<Bytes>>();
   parts_.checkpoint.submit(
       [values = values_, cut = std::move(cut), next] { *next = values->cut_some(cut); },
-      lifeline_.guard([this, drop = std::move(drop), next] { on_cut(drop, *std::move(next)); }));
+      lifeline_.guard([this, drop = std::move(drop), next] { on_cut(drop, std::move(*next)); }));
 }
 
 void PartitionDrops::on_cut(Drop drop, Result<Bytes> next) {
