@@ -138,7 +138,7 @@ PartitionDrops::Hooks LogStore::drops_hooks() {
                 using enum PartitionDrops::Reach;
                 if (!is_logged(position)) return on_its_way;
                 if (checkpointer_.committed() >= position) return table;
-                // A snapshot may still wait for the table as the stuck checkpoint will leave it.
+                // A snapshot that waits for this checkpoint still needs the records.
                 return checkpointer_.full() && snapshots_.is_empty() ? stuck_in_log : on_its_way;
               },
           .want_checkpoint =

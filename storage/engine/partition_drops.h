@@ -52,7 +52,7 @@ class PartitionDrops {
   struct Drop {
     PartitionId partition;
     LogPosition last_write;
-    Reach pass = Reach::on_its_way;     // each later reach begins a new pass over the records
+    Reach pass = Reach::on_its_way;     // a new pass begins whenever the reach grows
     std::optional<KeyRange> rest = {};  // the records that this pass has yet to cut
   };
 

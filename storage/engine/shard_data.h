@@ -84,8 +84,8 @@ class ShardData {
   /// Applies a write in its stored form to the active overlay and to the trees. `position` is the
   /// position of its append in the log. May move the value out of `write`.
   void apply(LogPosition position, Write& write);
-  /// Shows the partition as empty. No write may follow until end_drop(), which says that the
-  /// overlays and the table have lost its records.
+  /// Hides the partition's records. Do not write to the partition until end_drop(). Call end_drop()
+  /// when neither the overlays nor the table have these records.
   void begin_drop(PartitionId partition);
   void end_drop(PartitionId partition) { dropping_.remove(range_of(partition, partitions_)); }
   [[nodiscard]] const HiddenRanges& dropping() const { return dropping_; }

@@ -71,7 +71,7 @@ class Merges {
   const Options options_;
   std::list<Job> jobs_;
   std::array<bool, spaces> is_growing_{};
-  // It begins as `cut`, because a restart may have interrupted that work.
+  // Each space begins with `cut`, because a restart may have interrupted its trims.
   std::array<Reclaiming, spaces> reclaiming_{};
   std::uint64_t compacted_through_ = 0;  // the compaction rewrites the files up to this number
   unsigned room_retries_ = 0;            // since the compaction began or published a file

@@ -32,8 +32,8 @@ inline constexpr unsigned compaction_room_retries = 8;
 // If the table of an earlier release cannot be converted, the next try begins after this time.
 inline constexpr auto conversion_retry = std::chrono::seconds(60);
 
-// Dropped partitions give their space back once none has followed for this long. A file holds many
-// partitions, and would otherwise be rewritten for each.
+// The table rewrites its files this long after the last drop of a partition. A file holds many
+// partitions, so without the pause, each drop would rewrite it again.
 inline constexpr auto reclaim_pause = std::chrono::seconds(10);
 
 // A scan that passes this many dead entries in a row asks for a merge of their range.

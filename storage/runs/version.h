@@ -52,8 +52,8 @@ struct Run {
   [[nodiscard]] std::span<const Piece> pieces_below(BytesView key) const;
   /// Takes a range out of the pieces. An empty `to` means no upper bound.
   void cut(BytesView from, BytesView to);
-  /// Also counts the entry_bytes() that each file had in the range. Version::tidy() removes the
-  /// counts of the files that belong to other runs.
+  /// Cuts the range, and adds `by_file` to `cut_bytes`. `by_file` may name files of other runs;
+  /// Version::tidy() removes these again.
   void cut(BytesView from, BytesView to, const std::map<std::uint64_t, std::uint64_t>& by_file);
   /// The piece must overlap no other one.
   void insert(Piece piece);

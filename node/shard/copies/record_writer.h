@@ -68,7 +68,7 @@ class RecordWriter {
   /// takes tombstones and writes with `uses_reserve`, as long as its reserve lasts.
   [[nodiscard]] Result<LogPosition> replace(const Replacement& replacement);
   [[nodiscard]] Result<LogPosition> drop_damaged(BytesView key);
-  /// Like Store::drop(), but also has the indexes scrubbed that may list the records.
+  /// Calls Store::drop(), and starts a scrub of each index that may have entries for the partition.
   [[nodiscard]] Result<void> drop(PartitionId partition);
   /// Returns null until set_indexes() is called.
   [[nodiscard]] const index::Indexes* indexes() const {

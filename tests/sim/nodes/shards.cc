@@ -99,7 +99,7 @@ void SimShards::open(Loop& loop, ShardLifecycle::Options options, Mesh& mesh,
       std::move(options), random_.fork());
   if (!life) return opened(std::unexpected(life.error()));
   loop.life = *std::move(life);
-  // A shard serves nobody while it recovers.
+  // The reads of the recovery do not count, because the shard has no clients yet.
   world.entries_read() = 0;
   opened(loop.life->own_log());
 }

@@ -73,7 +73,7 @@ class Turns {
     if (!holds && !bad_) bad_ = Violation{"short turns and free space", otherwise};
   }
 
-  /// Runs until `is_done` returns true and for a while longer, and judges the turns of that time.
+  /// Runs until `is_done` returns true, and then for `rest`. Fails if a turn has read too much.
   void await(const std::function<bool()>& is_done, const std::string& step, Duration rest = 5s) {
     if (bad_) return;
     demand(cluster_.world().run_until(is_done, 300s), step + " does not end");
