@@ -352,6 +352,10 @@ inline constexpr std::size_t streams_a_shard = 4;
 // larger.
 inline constexpr std::size_t stream_batch_bytes = 256U << 10;
 inline constexpr std::size_t stream_batch_records = 256;
+// One request of a stream names the hashes of at most this many leaves.
+inline constexpr std::size_t stream_leaves = 256;
+// A complete stream waits this long for a checkpoint before it asks for one, unless it is the last.
+inline constexpr auto stream_checkpoint_wait = 5s;
 // How long a new owner waits for the source of a stream to answer one request.
 inline constexpr auto stream_patience = 10s;
 inline constexpr auto stream_back_off_least = 100ms;

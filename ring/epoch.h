@@ -47,6 +47,21 @@ struct Member {
   bool operator==(const Member&) const = default;
 };
 
+/// The rates that an operator has set for all nodes, in bytes per second. With 0, each node uses
+/// its own setting.
+struct Rates {
+  static constexpr std::uint64_t least = 1024;
+  static constexpr std::uint64_t most = std::uint64_t{1} << 40;
+
+  std::uint64_t stream_bytes = 0;  ///< replaces streams.bytes_per_second
+  std::uint64_t repair_bytes = 0;  ///< replaces anti_entropy.bytes_per_second
+
+  [[nodiscard]] static bool allows(std::uint64_t rate) {
+    return rate == 0 || (least <= rate && rate <= most);
+  }
+  bool operator==(const Rates&) const = default;
+};
+
 /// The contents of an epoch as plain data, for code that makes epochs. All other code uses the
 /// class `Epoch`.
 struct EpochContents {
@@ -84,6 +99,7 @@ struct EpochContents {
   /// True if all members know wire::large_changes_feature, so that its formats may be stored. It is
   /// never cleared.
   bool has_large_changes = false;
+  Rates rates = {};
 
   /// Returns true if the autopilot was set, or a member was balanced. Older builds refuse such an
   /// epoch.

@@ -380,6 +380,9 @@ Result<void> check_epoch(const EpochContents& contents) {
   if (auto fine = autopilot::check_state(contents.autopilot, contents.partitions); !fine) {
     return refuse(fine.error().message);
   }
+  if (!Rates::allows(contents.rates.stream_bytes) || !Rates::allows(contents.rates.repair_bytes)) {
+    return refuse("a rate must lie between 1 KiB and 1 TiB per second");
+  }
   return check_owners_in_sites(contents);
 }
 

@@ -40,7 +40,9 @@ constexpr std::uint16_t format_large_changes = 11;
 // The format version for epochs in which a bucket has a rate limit.
 constexpr std::uint16_t format_rates = 12;
 // The format version for epochs in which a bucket has an index.
-constexpr std::uint16_t format = 13;
+constexpr std::uint16_t format_indexes = 13;
+// The format version for epochs with rates of streams or repairs.
+constexpr std::uint16_t format = 14;
 constexpr std::size_t checksum_bytes = 8;
 constexpr std::size_t members_with_short_places = 256;
 
@@ -100,7 +102,8 @@ void write(ByteWriter& writer, const autopilot::State& state) {
 }
 
 std::uint16_t format_of(const EpochContents& contents) {
-  if (has_indexes(contents.buckets)) return format;
+  if (contents.rates != Rates()) return format;
+  if (has_indexes(contents.buckets)) return format_indexes;
   if (std::ranges::any_of(contents.buckets, &Bucket::has_max_rate)) return format_rates;
   if (contents.has_large_changes) return format_large_changes;
   if (contents.uses_autopilot()) return format_autopilot;
@@ -157,7 +160,7 @@ void write(ByteWriter& writer, const Bucket& bucket, std::uint16_t version) {
   if (version < format_rates) return;
   writer.varint(bucket.max_requests_per_second);
   writer.varint(bucket.max_bytes_per_second);
-  if (version < format) return;
+  if (version < format_indexes) return;
   writer.varint(bucket.indexes.size());
   for (const Index& index : bucket.indexes) {
     writer.u64(index.id);
@@ -246,6 +249,9 @@ Bytes encode_contents(const EpochContents& contents) {
   writer.varint(contents.changes.size());
   for (const Change& change : contents.changes) write(writer, places, change);
   if (version >= format_autopilot) write(writer, contents.autopilot);
+  if (version < format) return out;
+  writer.varint(contents.rates.stream_bytes);
+  writer.varint(contents.rates.repair_bytes);
   return out;
 }
 
@@ -270,6 +276,9 @@ class Decoder {
                             &Decoder::read_buckets, &Decoder::read_partitions,
                             &Decoder::read_changes, &Decoder::read_autopilot}) {
       if (auto fine = (this->*part)(); !fine) return std::unexpected(std::move(fine.error()));
+    }
+    if (format_ >= format) {
+      out_.rates = {.stream_bytes = reader_.varint(), .repair_bytes = reader_.varint()};
     }
     if (!reader_.finished()) return corrupt("it is truncated or too long");
     return std::move(out_);
@@ -432,7 +441,7 @@ class Decoder {
     bucket.compression = static_cast<Compression>(compression);
     bucket.key_layout = static_cast<KeyLayout>(layout);
     if (database != 0) bucket.database_number = static_cast<std::uint32_t>(database - 1);
-    return format_ >= format ? read_indexes(bucket) : Result<void>();
+    return format_ >= format_indexes ? read_indexes(bucket) : Result<void>();
   }
 
   Result<void> read_indexes(Bucket& bucket) {

@@ -20,6 +20,7 @@ storage_sources = files(
   'records/register.cc', 'records/version_vector.cc', 'records/versions.cc',
   'runs/disk_reserve.cc', 'runs/key_filter.cc', 'runs/manifest.cc', 'runs/merge.cc',
   'runs/merge_policy.cc', 'runs/merged_cursor.cc', 'runs/merges.cc', 'runs/new_runs.cc',
+  'runs/streamed_runs.cc',
   'runs/run_file.cc', 'runs/run_folder.cc', 'runs/run_table.cc', 'runs/version.cc',
   'table/prefetch_pool.cc', 'table/table.cc',
   'values/cipher.cc', 'values/data_keys.cc', 'values/packer.cc', 'values/resealer.cc',

@@ -68,6 +68,10 @@ struct Write {
   /// True if a read or a delete needs the write, although it may take space. A full store accepts
   /// it until the space that is reserved for deletes is nearly spent.
   bool uses_reserve = false;
+  /// True if a stream brings a record whose key is new, or notes its progress in Space::meta. The
+  /// store may keep such a write out of the log. It is then durable only when checkpointed()
+  /// reaches its position, and a crash may lose it although later appends stay.
+  bool is_streamed = false;
   /// The weight of the old record (storage/counts/weight.h). Without it, the store reads that
   /// record again.
   std::optional<Weight> old_weight = {};
@@ -222,6 +226,7 @@ class Store {
     std::optional<BytesView> value;
     LogPosition rests_on;
     bool is_outline = false;
+    bool is_streamed = false;  ///< see Write; `rests_on` is reliable all the same
     /// If set, `value` is the content of this buffer, and the caller may move it away.
     Bytes* buffer = nullptr;
 
@@ -283,6 +288,10 @@ class Store {
   /// Requests a sync of everything appended so far. If nobody requests one, the store syncs within
   /// limits::interval_sync. All requests of one turn share one sync.
   virtual void request_sync() = 0;
+  /// All appends up to and including this position are durable, even if they are streamed.
+  [[nodiscard]] virtual LogPosition checkpointed() const { return synced(); }
+  /// Begins a checkpoint of everything appended so far, unless one is running.
+  virtual void request_checkpoint() { request_sync(); }
   /// `handler` is called on the loop whenever written(), synced() or the state in status() has
   /// changed, and when its `encryption`, `waits_for_refill` or troubles have.
   virtual void set_progress_handler(std::function<void()> handler) = 0;
@@ -315,6 +324,17 @@ class Store {
   [[nodiscard]] virtual Result<std::shared_ptr<StoreSnapshot>> snapshot() {
     return fail(ErrorCode::closed, "this store keeps no snapshots");
   }
+
+  /// Lets each checkpoint also store the writes to Space::meta that `notes` returns when it begins.
+  /// They pass no log, and a nearly full store does not ask for them. `notes` may only call tree().
+  virtual void set_checkpoint_notes(std::function<std::vector<Write>()> /*notes*/) {}
+  /// What a store has found when it opened.
+  struct Opening {
+    std::vector<TreeCell> roots;  ///< for each partition, before the log was replayed
+    std::vector<Bytes> replayed;  ///< the keys of the records in the log
+  };
+  /// Only the first call returns a value, and only if the store has replayed a log.
+  [[nodiscard]] virtual std::optional<Opening> take_opening() { return std::nullopt; }
 
   /// Applies to later writes.
   virtual void set_packing(const PackingRules& /*rules*/) {}

@@ -41,8 +41,9 @@ Walker::Walker(const Parts& parts, std::function<void()> on_wake,
     : parts_(parts),
       retry_pause_(retry_pause),
       alarm_(parts.clock, parts.timers, [this, wake = std::move(on_wake)] {
+        auto step = is_read_ ? std::exchange(step_, nullptr) : nullptr;
         cancel();
-        wake();
+        step ? step() : wake();
       }) {}
 
 void Walker::wake_by(Instant at) {
@@ -62,9 +63,8 @@ void Walker::read_ahead(std::vector<Wanted> pages, std::move_only_function<void(
   const Instant until = retry_pause_ ? now + limits::request_deadline_default : Instant::max();
   auto on_read = lifeline_.guard([this, number = ++reads_] {
     if (number != reads_ || !is_reading_ahead()) return;
-    auto waiting = std::exchange(step_, nullptr);
-    cancel();
-    waiting();
+    is_read_ = true;
+    alarm_.restart(Duration::zero());
   });
   if (!parts_.store.fetch(std::move(pages), until, std::move(on_read))) {
     return retry_pause_ ? wake_by(now + *retry_pause_) : step();
@@ -76,6 +76,7 @@ void Walker::read_ahead(std::vector<Wanted> pages, std::move_only_function<void(
 void Walker::cancel() {
   alarm_.cancel();
   step_ = nullptr;
+  is_read_ = false;
 }
 
 void Walker::stop() {

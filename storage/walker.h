@@ -59,8 +59,8 @@ class Walker {
   void wake_by(Instant at);
   /// Like wake_by(), but does not shorten a pause that has begun.
   void wake_after(Duration pause);
-  /// Calls `step` once `pages` are in memory: within this call, or after worker threads have read
-  /// them. In the second case, the step replaces whatever was scheduled.
+  /// Calls `step` once `pages` are in memory: within this call, or in a timer after worker threads
+  /// have read them. In the second case, the step replaces whatever was scheduled.
   void read_ahead(std::vector<Wanted> pages, std::move_only_function<void()> step);
   [[nodiscard]] bool is_reading_ahead() const { return step_ != nullptr; }
   /// Forgets the scheduled call, and the step that waits for its pages.
@@ -73,6 +73,7 @@ class Walker {
   const std::optional<Duration> retry_pause_;
   Alarm alarm_;
   std::move_only_function<void()> step_;
+  bool is_read_ = false;     // true if `step_` waits only for its timer
   std::uint64_t reads_ = 0;  // numbers the reads, so that a late one starts no step
   Lifeline lifeline_;
 };

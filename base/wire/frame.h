@@ -100,6 +100,8 @@ enum class Kind : std::uint16_t {
   snapshot_read_reply = 103,
   snapshot_scan = 104,
   snapshot_scan_reply = 105,
+  restore_batch = 106,
+  restore_batch_reply = 107,
 
   log_in = 110,
   log_in_reply = 111,

@@ -179,7 +179,8 @@ struct Call {
     if (frame == nullptr) return std::holds_alternative<ScanCall>(request) || removes_range();
     const wire::Kind kind = wire::decode_header(frame->frame)->kind;
     return kind == wire::Kind::scan || kind == wire::Kind::notes ||
-           kind == wire::Kind::snapshot_step || kind == wire::Kind::snapshot_read;
+           kind == wire::Kind::snapshot_step || kind == wire::Kind::snapshot_read ||
+           kind == wire::Kind::restore_batch;
   }
   /// Returns true for a read that waits for a change. The node answers it when the partition key
   /// has changed, or shortly before the deadline.

@@ -75,6 +75,8 @@ constexpr auto feature_rows = std::to_array<FeatureRow>({
     {wire::file_checksums_feature, "the S3 checksums MD5, SHA-512 and xxHash"},
     {wire::hidden_checksums_feature, "S3 checksums that are stored behind their objects"},
     {wire::write_names_feature, "stamps of repeated writes"},
+    {wire::moving_feature, "its own rates of streams and repairs",
+     [](const EpochContents& e) { return e.rates != Rates(); }},
 });
 static_assert(wire::own_features ==
               std::accumulate(feature_rows.begin(), feature_rows.end(), std::uint64_t{0},

@@ -364,13 +364,14 @@ void add_anti_entropy(std::vector<Setting>& out) {
 }
 
 void add_streams(std::vector<Setting>& out) {
-  out.push_back({"streams", "bytes_per_second", "bytes per second",
-                 "The most data that this node receives in a second for partitions that a change "
-                 "of the ring gives to it.",
-                 set_with(
-                     whole(1 << 10, std::int64_t{1} << 40),
-                     [](Config & c) -> auto& { return c.streams.bytes_a_second; }),
-                 [](const Config& c) { return std::to_string(c.streams.bytes_a_second); }});
+  out.push_back(
+      {"streams", "bytes_per_second", "bytes per second",
+       "The most data that this node receives in a second for partitions that a change "
+       "of the ring gives to it, or that it has lost. `cluster-admin rates` overrides it.",
+       set_with(
+           whole(1 << 10, std::int64_t{1} << 40),
+           [](Config & c) -> auto& { return c.streams.bytes_a_second; }),
+       [](const Config& c) { return std::to_string(c.streams.bytes_a_second); }});
   out.push_back(
       {"sites", "bytes_per_second", "bytes per second",
        "The most data that this node's hints, anti-entropy and streams exchange with other "

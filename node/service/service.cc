@@ -458,6 +458,7 @@ std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Pl
     clients_.find(in.client->value)->timing.route = route;
     return in.client;
   }
+  parts_.budget.note_request(place.bucket->id);
   parts_.coordinator.set_under_pressure(admission_.is_under_pressure(now));
   // Admission counts every request in the slab against this limit, so a slot is free.
   const std::uint64_t id = clients_.take(options_.admission.requests_a_shard).value();
@@ -501,6 +502,9 @@ void Service::park(const Incoming& in, const Request& request, ClientHandle clie
 template <class Request>
 bool Service::waits_for_share(const Incoming& in, const Place& place, const Request& request,
                               ClientHandle client) {
+  if (place.bucket->is_staging() && !in.has_share) [[unlikely]] {
+    if (waits_as_background(in, request, client)) return true;
+  }
   std::uint64_t not_after_ms = 0;
   if constexpr (requires { request.not_after_ms; }) not_after_ms = request.not_after_ms;
   const auto verdict = admission_.on_begin(place.bucket->id, in.has_share, not_after_ms);
@@ -515,6 +519,15 @@ bool Service::waits_for_share(const Incoming& in, const Place& place, const Requ
       ticket_of(client), deadline_of(in.call), not_after_ms,
       [resume = resumption(next, request, client)]() mutable { resume(true); });
   if (!waits) fail(client, waits.error());
+  return true;
+}
+
+/// Lets a request of a restore wait for the budget of background work, if there are other clients.
+template <class Request>
+bool Service::waits_as_background(Incoming in, const Request& request, ClientHandle client) {
+  if (!parts_.budget.has_clients()) return false;
+  in.has_share = true;
+  parts_.budget.serve([resume = resumption(in, request, client)]() mutable { resume(true); });
   return true;
 }
 

@@ -14,6 +14,7 @@
 #include "base/histogram.h"
 #include "base/ids.h"
 #include "base/wire/messages.h"
+#include "node/common/background_budget.h"
 #include "node/common/clamped_clock.h"
 #include "node/coordinator/common/slab.h"
 #include "node/coordinator/coordinator.h"
@@ -57,6 +58,7 @@ class Service {
     Mesh& mesh;
     PeerLinks& links;
     ParkedFrames& parked;
+    BackgroundBudget& budget;
     Placements& placements;
     coordinator::Coordinator& coordinator;
     Admission::Parts admission;
@@ -247,6 +249,8 @@ class Service {
   template <class Request>
   [[nodiscard]] ParkedFrames::Serve resumption(const Incoming& in, const Request& request,
                                                ClientHandle client);
+  template <class Request>
+  [[nodiscard]] bool waits_as_background(Incoming in, const Request& request, ClientHandle client);
   template <class Request>
   void delay(const Incoming& in, const Request& request, ClientHandle client);
   template <class Request>

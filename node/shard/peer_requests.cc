@@ -73,10 +73,6 @@ WantedRecords wanted_by(const wire::RangePieces& message, std::uint32_t /*partit
 WantedRecords wanted_by(const wire::ReplicaRecords& message, std::uint32_t /*partitions*/) {
   return all_wanted(message.wanted);
 }
-WantedRecords wanted_by(const wire::StreamBatch& message, std::uint32_t partitions) {
-  return {page_of(message.scope.partition, partitions, message.from, limits::stream_batch_records,
-                  limits::stream_batch_bytes, Detail::whole)};
-}
 WantedRecords wanted_by(const wire::PurgeApply& message, std::uint32_t /*partitions*/) {
   return all_wanted(message.entries);
 }
@@ -137,7 +133,11 @@ struct PeerRequests::Table {
                                 const Envelope& envelope) {
     const auto message = wire::decode<Message>(body);
     if (!message) return std::unexpected(message.error());
-    if constexpr (is_paced) self.parts_.shares.begin_request(bucket_in(*message));
+    if constexpr (is_paced) {
+      const BucketId bucket = bucket_in(*message);
+      self.parts_.shares.begin_request(bucket);
+      self.parts_.budget.note_request(bucket);
+    }
     return self.serve(*message, envelope);
   }
   /// Makes the row of a request that works for a client. The same row lets the request wait for its
@@ -188,7 +188,7 @@ struct PeerRequests::Table {
         Row{range_pieces, compare, wanted_of<wire::RangePieces>},
         Row{replica_records, compare, wanted_of<wire::ReplicaRecords>},
         Row{stream_open, stream},
-        Row{stream_batch, stream, wanted_of<wire::StreamBatch>},
+        Row{stream_batch, stream},
     };
     // Maps each kind of request to its 1-based row in the dispatch table, or to 0 if it has none.
     // This lookup runs for every frame, so it must be fast.
@@ -249,7 +249,21 @@ void PeerRequests::serve_at_once(ConnectionId connection, const wire::FrameHeade
   const Row& row = *Table::find(header.kind);
   const bool may_wait = !parts_.store.is_at_hand(Space::records, {});
   if (may_wait && park(row, connection, header, body)) return;
-  execute(row, connection, header, body);
+  execute_in_turn(row, connection, header, body);
+}
+
+/// Lets a request of another node's background work wait for this shard's budget.
+void PeerRequests::execute_in_turn(const Row& row, ConnectionId connection,
+                                   const wire::FrameHeader& header, BytesView body) {
+  if (row.whose != ParkedFrames::Whose::background) return execute(row, connection, header, body);
+  parts_.budget.serve([this, &row, connection, header = header, came = parts_.turns.began(),
+                       body = Bytes(body)]() mutable {
+    const ClampedClock::Hold hold(parts_.clock);
+    if (parts_.connections.peer(connection) != nullptr && is_in_time(header, came)) {
+      execute(row, connection, header, body);
+    }
+    parts_.settle();
+  });
 }
 
 /// Parks a request whose records are not in memory, or refuses it if no more requests can be
@@ -265,6 +279,9 @@ bool PeerRequests::park(const Row& row, ConnectionId connection, const wire::Fra
   } else if (row.kind == wire::Kind::index_scan) {
     const auto message = wire::decode<wire::IndexScan>(body);
     if (message) wanted = parts_.indexes.indexes().wanted_by(*message);
+  } else if (row.kind == wire::Kind::stream_batch) {
+    const auto message = wire::decode<wire::StreamBatch>(body);
+    if (message) wanted = parts_.streams.wanted_by(*message);
   } else if (row.kind == wire::Kind::purge_list) {
     // The message does not say which records are due.
     const auto message = wire::decode<wire::PurgeList>(body);
@@ -281,7 +298,7 @@ bool PeerRequests::park(const Row& row, ConnectionId connection, const wire::Fra
     if (!is_fetched) {
       ++expired_;
     } else if (parts_.connections.peer(connection) != nullptr && is_in_time(header, came)) {
-      execute(row, connection, header, body);
+      execute_in_turn(row, connection, header, body);
     }
     parts_.settle();
   };
@@ -406,6 +423,7 @@ Result<PeerRequests::Answer> PeerRequests::serve(const wire::ReplicaRead& messag
 
 Result<PeerRequests::Answer> PeerRequests::serve(const wire::Glance& message,
                                                  const Envelope& envelope) {
+  parts_.budget.note_request({});
   if (!message.questions.empty()) parts_.shares.work_for(bucket_of_key(message.questions[0].key));
   auto reply = parts_.quorum_reads.answer(message, envelope, true);
   return Answer{.rests = {.position = reply.rests_on}, .frame = std::move(reply.frame)};

@@ -7,6 +7,7 @@
 
 #include "base/env/turns.h"
 #include "base/wire/codec.h"
+#include "node/common/background_budget.h"
 #include "node/common/clamped_clock.h"
 #include "node/common/ring_view.h"
 #include "node/coordinator/common/memory_gauge.h"
@@ -41,6 +42,7 @@ class PeerRequests {
     transfer::StreamSource& streams;
     DurableGate& gate;
     ParkedFrames& parked;
+    BackgroundBudget& budget;
     tenants::FairShares& shares;
     Connections& connections;
     Mesh& mesh;
@@ -77,6 +79,8 @@ class PeerRequests {
                           BytesView body);
   [[nodiscard]] bool waits_for_share(ConnectionId connection, const wire::FrameHeader& header,
                                      BytesView body);
+  void execute_in_turn(const Row& row, ConnectionId connection, const wire::FrameHeader& header,
+                       BytesView body);
   void execute(const Row& row, ConnectionId connection, const wire::FrameHeader& header,
                BytesView body);
   [[nodiscard]] bool wait_for_epoch(const Row& row, ConnectionId connection,

@@ -26,6 +26,14 @@ void warn_of_doubt(std::size_t in_doubt, ShardIndex shard, Log& log) {
                          "have been compared with the other owners");
 }
 
+std::vector<BucketId> staging_buckets(const Epoch& epoch) {
+  std::vector<BucketId> out;
+  for (const Bucket& bucket : epoch.buckets()) {
+    if (bucket.is_staging()) out.push_back(bucket.id);
+  }
+  return out;
+}
+
 /// Returns a seed for the request ids of range deletes. It differs for each shard and each run.
 std::uint64_t removal_seed(const Shard::Options& options) {
   return hash64(to_hex(options.node) + std::to_string(options.shard.value), options.run.value);
@@ -59,7 +67,9 @@ Shard::Shard(const Environment& environment, Options options, Random random,
             service_.admission().shares().end_event();
           }),
       replicas_(env_.store, gate_, options_.upkeep.handoff.book, options_.doubt, random),
-      parked_(env_.store, env_.timers, env_.clock, options_.memory.parked_bytes),
+      waiting_{
+          .parked = ParkedFrames(env_.store, env_.timers, env_.clock, options_.memory.parked_bytes),
+          .budget = BackgroundBudget(budget_parts(environment.clock))},
       calls_({env_.clock, env_.timers, links_, options_.node}, options_.upkeep.far_bytes_a_second),
       shard_calls_(shard_calls_parts()),
       placements_(options_.node, env_.clock, links_, replicas_.hints()),
@@ -84,7 +94,9 @@ Shard::Shard(const Environment& environment, Options options, Random random,
           .indexes = queries::ShardIndexes(indexes_parts()),
           .queries = queries::Queries(queries_parts())},
       peer_requests_(peer_requests_parts()),
-      snapshots_(snapshots_parts()),
+      backups_{.snapshots = snapshots::Requests(snapshots_parts()),
+               .restores = RestoreRequests({clock_, env_.store, replicas_, gate_, connections_,
+                                            waiting_.budget, options_.value_bytes})},
       wakeup_(env_.clock, env_.timers,
               [this] {
                 if (links_.next_look() <= env_.clock.now()) look_at_links();
@@ -144,7 +156,8 @@ service::Service::Parts Shard::service_parts(const Clock& own_clock) {
           .store = env_.store,
           .mesh = env_.mesh,
           .links = links_,
-          .parked = parked_,
+          .parked = waiting_.parked,
+          .budget = waiting_.budget,
           .placements = placements_,
           .coordinator = coordinator_,
           .admission = {clock_, own_clock, env_.timers, env_.turns, shard_calls_, self,
@@ -224,9 +237,18 @@ quorum_reads::QuorumReads::Parts Shard::quorum_reads_parts() {
           .memory = options_.memory_gauge};
 }
 
+BackgroundBudget::Parts Shard::budget_parts(const Clock& own_clock) {
+  return {
+      .clock = own_clock,
+      .timers = env_.timers,
+      .is_under_pressure = [this] { return service_.admission().is_under_pressure(clock_.now()); },
+      .is_disk_behind = [this] { return env_.store.backlog() != Backlog::none; }};
+}
+
 Upkeep::Parts Shard::upkeep_parts() {
   return {.clock = clock_,
           .timers = env_.timers,
+          .budget = waiting_.budget,
           .store = env_.store,
           .log = env_.log,
           .replicas = replicas_,
@@ -234,7 +256,7 @@ Upkeep::Parts Shard::upkeep_parts() {
           .links = links_,
           .calls = calls_,
           .shard_calls = shard_calls_,
-          .parked = parked_,
+          .parked = waiting_.parked,
           .admission = service_.admission(),
           .on_evidence = env_.on_evidence,
           .settle = [this](PartitionId partition, BytesView key) {
@@ -262,7 +284,8 @@ PeerRequests::Parts Shard::peer_requests_parts() {
           .comparisons = upkeep_.repair().answers(),
           .streams = upkeep_.streams().source(),
           .gate = gate_,
-          .parked = parked_,
+          .parked = waiting_.parked,
+          .budget = waiting_.budget,
           .shares = service_.admission().shares(),
           .connections = connections_,
           .mesh = env_.mesh,
@@ -276,7 +299,7 @@ NoteRequests::Parts Shard::note_requests_parts() {
           .store = env_.store,
           .held = replicas_.held(),
           .gate = gate_,
-          .parked = parked_,
+          .parked = waiting_.parked,
           .connections = connections_};
 }
 
@@ -284,11 +307,10 @@ queries::ShardIndexes::Parts Shard::indexes_parts() {
   return {.self = options_.node,
           .shard = options_.shard,
           .clock = clock_,
-          .timers = env_.timers,
+          .timers = waiting_.budget,
           .store = env_.store,
           .log = env_.log,
           .held = replicas_.held(),
-          .should_yield = [this] { return upkeep_.should_yield(); },
           .fill_secret = options_.fill_secret};
 }
 
@@ -312,7 +334,8 @@ snapshots::Requests::Parts Shard::snapshots_parts() {
           .held = replicas_.held(),
           .gate = gate_,
           .connections = connections_,
-          .reads = {env_.roles, clock_, env_.store, parked_, calls_, [this] { settle(); }}};
+          .reads = {env_.roles, clock_, env_.store, waiting_.parked, waiting_.budget, calls_,
+                    [this] { settle(); }}};
 }
 
 void Shard::attach(Transport& transport) {
@@ -346,9 +369,10 @@ void Shard::set_view(std::shared_ptr<const RingView> view) {
   peer_requests_.set_view(view_);
   derived_.queries.set_view(view_);
   if (has_new_epoch) {
+    waiting_.budget.set_restored(staging_buckets(*view_->epoch));
     derived_.indexes.set_epoch(view_->epoch);
     derived_.feeds.set_epoch(view_->epoch);
-    snapshots_.set_epoch(view_->epoch);
+    backups_.snapshots.set_epoch(view_->epoch);
     replicas_.set_epoch(view_->epoch, options_.node, options_.shard, options_.shards, clock_.now());
   }
   upkeep_.set_view(view_);
@@ -432,7 +456,10 @@ struct Shard::Table {
     self.derived_.feeds.requests().on_frame(from, header, body);
   }
   static void to_snapshots(Shard& self, ConnectionId from, const Header& header, BytesView body) {
-    self.snapshots_.on_frame(from, header, body);
+    self.backups_.snapshots.on_frame(from, header, body);
+  }
+  static void to_restores(Shard& self, ConnectionId from, const Header& header, BytesView body) {
+    self.backups_.restores.on_frame(from, header, body);
   }
   static void to_relay(Shard& self, ConnectionId from, const Header& header, BytesView body) {
     const RelayParts parts{self.options_.node, self.connections_, self.calls_, self.peer_requests_,
@@ -469,6 +496,7 @@ struct Shard::Table {
       row({find}, to_queries);
       row({notes}, to_feeds);
       row({snapshot_step, snapshot_read, snapshot_scan}, to_snapshots);
+      row({restore_batch}, to_restores);
       row({relay, relay_later}, to_relay);
       row({broadcast}, to_calls);
       row({go_away}, to_links);
@@ -632,7 +660,7 @@ void Shard::report_lost_links() {
 
 bool Shard::is_idle() const {
   return !connections_.has_clients() && service_.in_progress() == 0 && gate_.waiting() == 0 &&
-         parked_.size() == 0 && !service_.admission().shares().has_waiting() &&
+         waiting_.parked.size() == 0 && !service_.admission().shares().has_waiting() &&
          native_.removals.is_idle() && derived_.queries.is_idle() &&
          std::ranges::all_of(hosted_.servers, &PortServer::is_drained);
 }
@@ -694,9 +722,9 @@ ShardStatus Shard::status() const {
     out.evicted = evictions->evicted();
     out.leftover_bytes = evictions->leftover_bytes();
   }
-  out.parked = parked_.size();
-  out.snapshots = snapshots_.size();
-  out.parked_refused = parked_.refused();
+  out.parked = waiting_.parked.size();
+  out.snapshots = backups_.snapshots.size();
+  out.parked_refused = waiting_.parked.refused();
   out.frames_undecodable = port_.undecodable();
   out.compression_saved_bytes = transport_.saved_bytes();
   out.feeds = notes().status();

@@ -43,6 +43,7 @@
 #include "node/shard/queries/queries.h"
 #include "node/shard/queries/shard_indexes.h"
 #include "node/shard/quorum_reads/quorum_reads.h"
+#include "node/shard/restore_requests.h"
 #include "node/shard/shard_feeds.h"
 #include "node/shard/shard_status.h"
 #include "node/shard/snapshots/requests.h"
@@ -159,7 +160,7 @@ class Shard final : public TransportHandler {
   /// The same for the node's own work; see activity::Caller::is_background.
   [[nodiscard]] std::unique_ptr<service::LocalClient> make_background_client(
       std::uint64_t seed, std::shared_ptr<service::ChangeNumbers> numbers = nullptr);
-  [[nodiscard]] ParkedFrames& parked() { return parked_; }
+  [[nodiscard]] ParkedFrames& parked() { return waiting_.parked; }
   [[nodiscard]] Connections& connections() { return connections_; }
   [[nodiscard]] const RingView& view() const { return *view_; }
   [[nodiscard]] const ClampedClock& clock() const { return clock_; }
@@ -202,6 +203,12 @@ class Shard final : public TransportHandler {
     std::vector<std::unique_ptr<PortServer>> servers = {};
   };
 
+  /// Where work waits: requests for the disk, and background work for its turn.
+  struct Waiting {
+    ParkedFrames parked;
+    BackgroundBudget budget;
+  };
+
   /// The parts that serve the client port.
   struct Native {
     NativeProtocol protocol;
@@ -213,6 +220,12 @@ class Shard final : public TransportHandler {
     ShardFeeds feeds;
     queries::ShardIndexes indexes;
     queries::Queries queries;
+  };
+
+  /// The parts that serve backups and restores.
+  struct Backups {
+    snapshots::Requests snapshots;
+    RestoreRequests restores;
   };
 
   struct Table;
@@ -244,6 +257,7 @@ class Shard final : public TransportHandler {
   [[nodiscard]] service::Service::Options service_options() const;
   [[nodiscard]] CoordinatorPort::Parts port_parts();
   [[nodiscard]] quorum_reads::QuorumReads::Parts quorum_reads_parts();
+  [[nodiscard]] BackgroundBudget::Parts budget_parts(const Clock& own_clock);
   [[nodiscard]] Upkeep::Parts upkeep_parts();
   [[nodiscard]] PeerRequests::Parts peer_requests_parts();
   [[nodiscard]] NoteRequests::Parts note_requests_parts();
@@ -263,7 +277,7 @@ class Shard final : public TransportHandler {
   PeerLinks links_;
   DurableGate gate_;
   LocalReplicas replicas_;
-  ParkedFrames parked_;
+  Waiting waiting_;
   PeerCalls calls_;
   ShardCalls shard_calls_;
   service::Placements placements_;
@@ -275,7 +289,7 @@ class Shard final : public TransportHandler {
   Upkeep upkeep_;
   Derived derived_;
   PeerRequests peer_requests_;
-  snapshots::Requests snapshots_;
+  Backups backups_;
   Alarm wakeup_;
   StoreNews store_news_;
   Hosted hosted_;

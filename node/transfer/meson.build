@@ -10,7 +10,7 @@ transfer_lib = static_library('coterie_transfer',
   'hinted_handoff/record_hints.cc', 'hinted_handoff/repair_marks.cc',
   'purge/purge.cc', 'purge/purge_round.cc',
   'scrub/scrub.cc', 'scrub/scrub_state.cc',
-  'stream/stream.cc', 'stream/stream_pace.cc', 'stream/stream_source.cc', 'stream/stream_state.cc',
+  'stream/known_leaves.cc', 'stream/stream.cc', 'stream/stream_pace.cc', 'stream/stream_source.cc', 'stream/stream_state.cc',
   cpp_args: fuzz_args, include_directories: root, implicit_include_directories: false,
   dependencies: [base, wire, env, ring, storage, replica])
 transfer = declare_dependency(link_with: transfer_lib, include_directories: root,

@@ -12,6 +12,10 @@ Throttle::Throttle(std::uint64_t bytes_a_second, std::uint64_t burst_bytes)
   burst_ = time_of(burst_bytes);
 }
 
+Throttle::Throttle(std::uint64_t bytes_a_second)
+    : Throttle(std::max<std::uint64_t>(1, bytes_a_second),
+               std::max<std::uint64_t>(1, bytes_a_second / burst_part)) {}
+
 Instant Throttle::ready(Instant now) const {
   return std::max(now, paid_at_);
 }

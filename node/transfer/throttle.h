@@ -17,6 +17,10 @@ class Throttle {
   /// `bytes_a_second` is the average rate, and must be at least 1. After an idle period,
   /// `burst_bytes` may be sent without waiting.
   Throttle(std::uint64_t bytes_a_second, std::uint64_t burst_bytes);
+  /// Allows the burst of `burst_part`. A rate of 0 counts as 1.
+  explicit Throttle(std::uint64_t bytes_a_second);
+
+  [[nodiscard]] std::uint64_t bytes_a_second() const { return bytes_a_second_; }
 
   /// Returns the earliest time at which more bytes may be sent, or `now` if there is no need to
   /// wait.

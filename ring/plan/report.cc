@@ -185,6 +185,8 @@ class Reporter {
       pair.source = source;
       pair.new_owner = new_owner;
       ++pair.partitions;
+      // A further source sends only what differs, and so does any source of an owner that stays.
+      if (source != sources.front() || has(configuration.old_owners, new_owner)) continue;
       pair.bytes += bytes_of(partition);
       bytes_into_[new_owner] += bytes_of(partition);
     }
@@ -253,6 +255,15 @@ class Reporter {
     // The estimated duration must not be shorter than the rate limit allows. An operator may have
     // lowered the limit after the transfer rate was measured.
     if (out_.seconds) out_.seconds = std::max(out_.seconds, out_.seconds_least);
+    // Beside clients, streams get only a part of the time. The stages of a change take time, too.
+    constexpr double beside_clients = 4;
+    constexpr double stages_seconds = 5;
+    if (!out_.seconds_least) return;
+    // A rate above the default one may be more than the machines can do.
+    const double likely = out_.seconds ? 0 : seconds(limits::stream_rate_bytes).value_or(0);
+    out_.seconds_most =
+        stages_seconds + std::max(beside_clients * std::max(*out_.seconds_least, likely),
+                                  2 * out_.seconds.value_or(0));
   }
 
   void list_problems() {

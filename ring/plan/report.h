@@ -100,6 +100,8 @@ struct PlanReport {
   std::optional<double> seconds;
   /// The time until all new owners have their copies, at the highest rate that the settings allow.
   std::optional<double> seconds_least;
+  /// The time that the change should not exceed, even beside clients.
+  std::optional<double> seconds_most;
   /// For each step of the change, whether enough owners are available for reads and writes. Removed
   /// nodes, unreachable nodes and unsure copies count as unavailable.
   std::vector<StepQuorums> steps;

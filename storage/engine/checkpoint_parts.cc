@@ -97,7 +97,7 @@ void CheckpointParts::add_partition(Part& part) {
   }
   for (; const auto* entry = next_.record.entry(); next_.record.advance()) {
     if (partition_of_key(entry->key(), options_.partitions).value != partition) break;
-    add(part, {.space = Space::records, .key = entry->key(), .value = entry->value()});
+    add(part, {.key = entry->key(), .value = entry->value(), .is_streamed = entry->is_streamed()});
   }
   for (; next_.leaf < leaves_.size() && leaves_[next_.leaf].partition.value == partition;
        ++next_.leaf) {

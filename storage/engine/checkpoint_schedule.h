@@ -48,6 +48,8 @@ class CheckpointSchedule {
   /// Lowers the size of the overlay when room is short, so that its checkpoint fits into the
   /// table and the log needs no new segments.
   void fit_to_room(std::uint64_t table_free_bytes, std::uint64_t disk_free_bytes);
+  /// Returns true if fit_to_room() has made the overlay smaller.
+  [[nodiscard]] bool is_short_of_room() const { return most_bytes_ < options_.overlay_bytes; }
 
   [[nodiscard]] Backlog backlog() const;
   /// Returns true if the store should pause its log writes so that the running checkpoint can catch

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/planted.h"
 #include "storage/counts/weight.h"
 #include "storage/key_check.h"
 
@@ -18,6 +19,11 @@ LogStoreOptions bounded(LogStoreOptions options) {
   options.overlay_records =
       std::min(options.overlay_records, partitions * limits::overlay_partition_records);
   return options;
+}
+
+/// This key never exists.
+Write write_of_nothing() {
+  return {.space = Space::meta, .key = Bytes(ShardCounts::meta_prefix)};
 }
 
 }  // namespace
@@ -143,9 +149,7 @@ PartitionDrops::Hooks LogStore::drops_hooks() {
               },
           .want_checkpoint =
               [this, is_logged](LogPosition position) {
-                if (!is_logged(position) || checkpointer_.frozen() != nullptr) return;
-                if (data_.active().is_empty()) take_nothing();
-                freeze();
+                if (is_logged(position)) request_checkpoint();
               },
           .on_step =
               [this] {
@@ -171,6 +175,7 @@ StoreSnapshots::Parts LogStore::snapshots_parts() {
 void LogStore::begin(RecoveredLog log) {
   recovery_.note = std::move(log.note);
   recovery_.had_table_losses = log.has_table_losses;
+  recovery_.opening = std::move(log.opening);
   const auto last = log.writer->written();
   committer_ = std::make_unique<Committer>(
       std::move(log.writer), parts_.commit, parts_.clock, parts_.timers,
@@ -190,6 +195,7 @@ void LogStore::begin(RecoveredLog log) {
           .is_held = [this] { return schedule_.holds_writers(); }},
       last, [this]() { on_progress(); });
   checkpointer_.log_synced(synced());
+  sizes_.load();
   update_health();
   told_ = news();
   // Move the replayed writes to the table at once. Otherwise each restart would leave more log
@@ -211,12 +217,28 @@ Result<Store::Stored> LogStore::read_outline(BytesView key) const {
 Result<Store::Stored> LogStore::read(Space space, BytesView key, Detail detail) const {
   auto stored = data_.read(space, key, detail);
   const bool is_from_overlay = stored && stored->rests_on != LogPosition{};
-  if (is_from_overlay) return stored;
+  if (is_from_overlay) {
+    if (stored->is_streamed && space == Space::records) [[unlikely]] {
+      stored->rests_on = std::max(stored->rests_on, log_streamed(key));
+    }
+    return stored;
+  }
   // Check whether this read waited for the disk. If so, worker threads can load the data for the
   // remaining reads of this turn.
   if (parts_.pages != nullptr) parts_.pages->look();
   arm_turn_end();
   return stored;
+}
+
+/// An answer may rest on a streamed record that is read, so the log must have it after all.
+LogPosition LogStore::log_streamed(BytesView key) const {
+  const BytesView stored = data_.stored_in_memory(key);
+  if (!skips_log(stored) || is_planted("unlogged answers")) return {};
+  const auto [logged, is_new] = marks_.logged_later.try_emplace(Bytes(key));
+  if (!is_new) return logged->second;
+  const Write write{.key = Bytes(key), .value = Bytes(stored)};
+  arm_turn_end();
+  return logged->second = committer_->add({&write, 1}, !is_plain(Space::records, stored));
 }
 
 bool LogStore::is_at_hand(Space space, BytesView key) const {
@@ -285,7 +307,14 @@ Result<LogPosition> LogStore::append(std::span<Write> writes) {
 
 LogPosition LogStore::take(std::span<Write> writes) {
   const auto stored = values_.pack(writes);
-  const auto position = committer_->add(stored, stored.data() != writes.data());
+  // The entries of indexes and the notes of feeds must be stored together with their record. A
+  // large value is not written again after the log.
+  const bool is_unlogged =
+      stored[0].is_streamed && stored.size() == 1 &&
+      (stored[0].space == Space::meta || skips_log(stored[0].value.value_or("")));
+  if (is_unlogged) marks_.logged_later.erase(stored[0].key);
+  const auto position =
+      is_unlogged ? place_without_log() : committer_->add(stored, stored.data() != writes.data());
   for (std::size_t i = 0; i < stored.size(); ++i) {
     Write& write = stored[i];
     data_.count(writes[i], false);
@@ -300,10 +329,23 @@ LogPosition LogStore::take(std::span<Write> writes) {
   return position;
 }
 
-/// Appends a write that changes nothing, because a checkpoint needs one. This key never exists.
+/// Returns a position that no checkpoint has reached before the next one.
+LogPosition LogStore::place_without_log() {
+  if (!data_.active().is_empty()) return last();
+  const Write nothing = write_of_nothing();
+  return committer_->add({&nothing, 1}, false);
+}
+
+/// Appends a write that changes nothing, because a checkpoint needs one.
 LogPosition LogStore::take_nothing() {
-  Write nothing{.space = Space::meta, .key = Bytes(ShardCounts::meta_prefix)};
+  Write nothing = write_of_nothing();
   return take({&nothing, 1});
+}
+
+void LogStore::request_checkpoint() {
+  if (checkpointer_.frozen() != nullptr || !check_writes({})) return;
+  if (data_.active().is_empty() && !committer_->waits_for_room()) take_nothing();
+  freeze();
 }
 
 Result<void> LogStore::drop(PartitionId partition) {
@@ -335,7 +377,7 @@ void LogStore::request_sync() {
 }
 
 void LogStore::set_progress_handler(std::function<void()> handler) {
-  handler_ = std::move(handler);
+  hooks_.on_progress = std::move(handler);
 }
 
 const PartitionTree* LogStore::tree(PartitionId partition) const {
@@ -429,6 +471,7 @@ void LogStore::stop(std::string reason) {
 void LogStore::freeze() {
   if (checkpointer_.failure()) return;
   if (checkpointer_.frozen() != nullptr && !checkpointer_.can_join()) return;
+  if (!data_.active().is_empty() || closing_.has_begun) add_notes();
   if (data_.active().is_empty()) return;
   schedule_.on_freeze();
   snapshots_.on_freeze();
@@ -436,6 +479,14 @@ void LogStore::freeze() {
   checkpointer_.freeze(data_.freeze(last()));
   continue_checkpoint();
   request_sync();
+}
+
+/// The notes only save reading after a start, so they must not take the last room on the disk.
+void LogStore::add_notes() {
+  if (health_.state() != StoreState::healthy || schedule_.is_short_of_room()) return;
+  std::vector<Write> notes = hooks_.notes ? hooks_.notes() : std::vector<Write>();
+  if (auto sizes = sizes_.take_note()) notes.push_back(*std::move(sizes));
+  for (Write& note : notes) data_.apply(last(), note);
 }
 
 void LogStore::continue_checkpoint() {
@@ -460,7 +511,7 @@ void LogStore::on_progress() {
   update_health();
   if (const auto latest = news(); latest != told_) {
     told_ = latest;
-    if (handler_) handler_();
+    if (hooks_.on_progress) hooks_.on_progress();
   }
   if (closing_.has_begun) continue_close();
 }
@@ -469,6 +520,7 @@ void LogStore::on_progress() {
 void LogStore::recycle_log() {
   if (checkpointer_.committed() <= marks_.recycled) return;
   marks_.recycled = checkpointer_.committed();
+  marks_.logged_later.clear();
   room_.renew();
   committer_->recycle(marks_.recycled);
   value_upkeep_.on_checkpoint();

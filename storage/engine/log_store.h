@@ -1,10 +1,12 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/env/alarm.h"
@@ -61,6 +63,14 @@ class LogStore final : public Store {
   [[nodiscard]] LogPosition written() const override;
   [[nodiscard]] LogPosition synced() const override;
   void request_sync() override;
+  [[nodiscard]] LogPosition checkpointed() const override { return checkpointer_.committed(); }
+  void request_checkpoint() override;
+  void set_checkpoint_notes(std::function<std::vector<Write>()> notes) override {
+    hooks_.notes = std::move(notes);
+  }
+  [[nodiscard]] std::optional<Opening> take_opening() override {
+    return std::exchange(recovery_.opening, std::nullopt);
+  }
   void set_progress_handler(std::function<void()> handler) override;
   [[nodiscard]] Result<void> scan(Space space, BytesView from, BytesView to,
                                   const Visitor& visit) const override;
@@ -125,11 +135,17 @@ class LogStore final : public Store {
   [[nodiscard]] Result<Stored> read(Space space, BytesView key, Detail detail) const;
   [[nodiscard]] Result<void> check_writes(std::span<const Write> writes);
   LogPosition take(std::span<Write> writes);
+  [[nodiscard]] bool skips_log(BytesView stored) const {
+    return stored.size() < options_.large_value_bytes;
+  }
+  [[nodiscard]] LogPosition place_without_log();
+  [[nodiscard]] LogPosition log_streamed(BytesView key) const;
   /// Starts a timer that flushes this turn's appends right after the turn, in case nobody calls
   /// flush().
   void arm_turn_end() const { turn_end_.start(Duration::zero()); }
   LogPosition take_nothing();
   void freeze();
+  void add_notes();
   void continue_checkpoint();
   void on_progress();
   void recycle_log();
@@ -145,10 +161,17 @@ class LogStore final : public Store {
   struct Recovery {
     std::string note;
     bool had_table_losses = false;
+    std::optional<Opening> opening;
+  };
+  struct Hooks {
+    std::function<void()> on_progress;
+    std::function<std::vector<Write>()> notes;
   };
   struct Marks {
     LogPosition compact_from;  // a compaction begins when the table has the log up to here
     LogPosition recycled;      // log segments were freed up to this position
+    // Where log_streamed() has put each key, since the last checkpoint.
+    mutable std::map<Bytes, LogPosition> logged_later;
   };
   /// The state of close().
   struct Closing {
@@ -187,7 +210,7 @@ class LogStore final : public Store {
   PartitionDrops drops_;
   std::unique_ptr<Committer> committer_;  // writes and syncs the log; null until it is recovered
   Recovery recovery_;
-  std::function<void()> handler_;
+  Hooks hooks_;
   News told_;  // the store's state when the progress handler was last called
   Marks marks_;
   mutable Alarm turn_end_;

@@ -6,6 +6,8 @@
 #include <span>
 #include <utility>
 
+#include "base/codec.h"
+#include "base/hash.h"
 #include "base/limits.h"
 #include "storage/engine/size_limits.h"
 #include "storage/runs/run_file.h"
@@ -15,6 +17,8 @@ namespace {
 
 /// The usual size of the reference that the table holds in place of a large value.
 constexpr std::size_t usual_reference_bytes = 64;
+constexpr BytesView sizes_key = "store/sizes";
+constexpr std::uint8_t sizes_format = 1;
 
 /// Returns `bytes * part / whole` without an overflow, or 0 if `whole` is 0.
 std::uint64_t share_of_bytes(std::uint64_t bytes, std::uint64_t part, std::uint64_t whole) {
@@ -44,12 +48,58 @@ void PartitionSizes::stop() {
   count_timer_.cancel();
 }
 
+/// The log, or an earlier release, may have added records since. A sample still counts unless they
+/// are many.
+void PartitionSizes::load() {
+  const auto stored = parts_.table.get(Space::meta, sizes_key);
+  if (!stored || !*stored) return;
+  ByteReader reader(**stored);
+  if (reader.u8() != sizes_format) return;
+  const std::uint64_t checksum = reader.u64();
+  const BytesView body = reader.raw(reader.left());
+  if (checksum != hash64(body)) return;
+  for (ByteReader rows(body); rows.ok() && rows.left() > 0;) {
+    const std::uint64_t partition = rows.varint();
+    const Entries known{.records = rows.varint(), .bytes = rows.varint()};
+    const std::uint64_t changes = rows.varint();
+    if (!rows.ok() || partition >= tallies_.size()) return;
+    const auto records = data_.root_of(PartitionId{static_cast<std::uint32_t>(partition)}).records;
+    const auto [fewer, more] = std::minmax(records, known.records);
+    if (more - fewer > fewer / limits::size_stale_share) continue;
+    tallies_[partition] = {.known = {records, share_of_bytes(known.bytes, records, known.records)},
+                           .changes = changes + more - fewer,
+                           .sampled_at = parts_.clock.now()};
+  }
+}
+
+std::optional<Write> PartitionSizes::take_note() {
+  if (!std::exchange(is_changed_, false)) return std::nullopt;
+  Bytes body;
+  ByteWriter rows(body);
+  for (PartitionId partition{0}; partition.value < tallies_.size(); ++partition.value) {
+    const Tally& tally = tallies_[partition.value];
+    const std::uint64_t records = std::min(data_.root_of(partition).records, tally.known.records);
+    if (records == 0) continue;
+    rows.varint(partition.value);
+    rows.varint(records);
+    rows.varint(share_of_bytes(tally.known.bytes, records, tally.known.records));
+    rows.varint(tally.changes);
+  }
+  Write note{.space = Space::meta, .key = Bytes(sizes_key), .value = Bytes()};
+  ByteWriter writer(*note.value);
+  writer.u8(sizes_format);
+  writer.u64(hash64(body));
+  writer.raw(body);
+  return note;
+}
+
 bool PartitionSizes::is_large(BytesView stored) const {
   return stored.size() >= files_->options().large_bytes && files_->is_allowed();
 }
 
 void PartitionSizes::on_write(const Write& write) {
   if (write.space != Space::records) return;
+  is_changed_ = true;
   Tally& tally = tallies_[data_.trees().partition_of(write.key).value];
   if (tally.overlay_value_bytes != 0) {
     const OverlayEntry* old = data_.active().find(Space::records, write.key);
@@ -81,6 +131,7 @@ void PartitionSizes::on_freeze() {
 
 void PartitionSizes::on_drop(PartitionId partition) {
   tallies_[partition.value] = {};
+  is_changed_ = true;
   if (!sample_ || sample_->partition != partition) return;
   sample_.reset();
   walker_.cancel();
@@ -203,6 +254,7 @@ void PartitionSizes::end_sample() {
   const Sample sample = *std::exchange(sample_, std::nullopt);
   if (sample.weight == 0 && sample.records != 0) return;
   const double mean = sample.weight == 0 ? 0 : sample.bytes / sample.weight;
+  is_changed_ = true;
   // The records that were added during the sample stay in `known`.
   Entries& known = tallies_[sample.partition.value].known;
   known.records = known.records - sample.known_before.records + sample.records;

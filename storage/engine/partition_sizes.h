@@ -28,6 +28,11 @@ class PartitionSizes {
                  const Checkpointer& checkpointer, std::shared_ptr<ValueFiles> files,
                  std::function<void()> on_read);
 
+  /// Takes the samples of the last run. Call this after the log is replayed.
+  void load();
+  /// Returns the write that stores the samples, or nullopt if they have not changed.
+  [[nodiscard]] std::optional<Write> take_note();
+
   /// Call this with the stored form of each write, before the overlay gets it.
   void on_write(const Write& write);
   /// Call this just before the checkpointer gets the overlay.
@@ -82,6 +87,7 @@ class PartitionSizes {
   PartitionId last_sampled_;
   std::optional<Sample> sample_;
   bool has_begun_counting_ = false;
+  bool is_changed_ = false;  // since take_note()
   Walker walker_;
   Alarm count_timer_;
   Lifeline lifeline_;

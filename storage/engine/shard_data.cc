@@ -59,7 +59,9 @@ Result<Store::Stored> ShardData::read(Space space, BytesView key, Detail detail)
   if (!dropping_.is_empty() && space == Space::records && dropping_.contains(key)) return out;
   const auto* entry = find(space, key);
   if (entry != nullptr) {
-    out = {.value = entry->value(), .rests_on = entry->position()};
+    out = {.value = entry->value(),
+           .rests_on = entry->position(),
+           .is_streamed = entry->is_streamed()};
   } else {
     auto value = table_.get(space, key);
     if (!value) return std::unexpected(std::move(value).error());

@@ -63,6 +63,13 @@ class ShardData {
     return find(space, key) != nullptr;
   }
 
+  /// Returns the stored form of a record that an overlay has.
+  [[nodiscard]] BytesView stored_in_memory(BytesView key) const {
+    return *find(Space::records, key)->value();
+  }
+  /// Returns an empty cell if the partition has no tree.
+  [[nodiscard]] TreeCell root_of(PartitionId partition) const;
+
   /// See Store::in_table().
   [[nodiscard]] LogPosition in_table() const {
     return checkpointer_.frozen() != nullptr ? frozen_before_ : frozen_;
@@ -111,7 +118,6 @@ class ShardData {
                                                    bool may_read_values) const;
   [[nodiscard]] std::optional<Weight> weight_before(const Write& write) const;
   [[nodiscard]] std::optional<Weight> weight_after(const Write& write, bool is_packed) const;
-  [[nodiscard]] TreeCell root_of(PartitionId partition) const;
 
   const RecordRoles& roles_;
   const Table& table_;

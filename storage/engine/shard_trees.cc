@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "base/hash.h"
 #include "base/limits.h"
 #include "storage/records/key.h"
 #include "storage/records/record.h"
@@ -20,6 +21,13 @@ Token token_of(BytesView key) {
   const Token token{reader.u64_sorted()};
   check(reader.ok(), "a record's key begins with its token");
   return token;
+}
+
+/// A damaged record counts with a hash that no other copy has. If it were left out, its leaf could
+/// equal that of a copy which lacks the record, and nobody would look for it.
+std::uint64_t counted_hash(BytesView key, BytesView value) {
+  const auto digest = peek_digest(key, value);
+  return digest ? leaf_hash(key, *digest) : hash64(value, hash64(key)) | 1;
 }
 
 }  // namespace
@@ -123,7 +131,7 @@ Result<void> ShardTrees::recount(BytesView key, const Scan& scan) {
   TreeCell cell;
   TreeCell deeper_cell;
   auto scanned = scan(range.from, range.to, [&](BytesView at, BytesView value) {
-    const auto hash = stored_leaf_hash(at, value);
+    const auto hash = counted_hash(at, value);
     if (hash == 0) return true;
     const TreeCell one{.hash = hash, .records = 1};
     cell += one;
@@ -155,7 +163,7 @@ Result<void> ShardTrees::recount_range(PartitionId partition, const KeyRange& ra
   }
   if (cells.empty()) return {};
   auto scanned = scan(whole.from, whole.to, [&](BytesView key, BytesView value) {
-    const auto hash = stored_leaf_hash(key, value);
+    const auto hash = counted_hash(key, value);
     if (hash != 0) cells[tree.leaf_of(token_of(key))] += {.hash = hash, .records = 1};
     return true;
   });
@@ -227,7 +235,7 @@ Result<void> ShardTrees::deepen(const Store& store) {
   const auto page = next_page();
   if (!page) return {};
   auto next = walk_page(store, *page, [this](BytesView key, BytesView value) {
-    const auto hash = stored_leaf_hash(key, value);
+    const auto hash = counted_hash(key, value);
     if (hash != 0) deepening_->tree.change(token_of(key), 0, hash);
     return Visit::go_on;
   });

@@ -59,6 +59,7 @@ std::span<Write> ShardValues::pack(std::span<Write> writes) {
     packed.old_leaf_hash = write.old_leaf_hash;
     packed.new_leaf_hash = write.new_leaf_hash;
     packed.replaces_damaged = write.replaces_damaged;
+    packed.is_streamed = write.is_streamed;
     if (!packed.value) packed.value.emplace();
     packed.value->swap(buffer_);
   }

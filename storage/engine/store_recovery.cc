@@ -274,9 +274,11 @@ Result<RecoveredLog> create(const LogStoreParts& parts, const LogStoreOptions& o
 }
 
 /// Applies the writes of one append from the log to `data`.
-Result<void> apply(ShardData& data, LogPosition position, std::vector<Write> writes) {
+Result<void> apply(ShardData& data, LogPosition position, std::vector<Write> writes,
+                   Store::Opening& opening) {
   for (auto& write : writes) {
     if (write.space == Space::records) {
+      if (!data.is_in_memory(write.space, write.key)) opening.replayed.push_back(write.key);
       const auto old = data.read(write.space, write.key, Detail::outline);
       if (!old) return std::unexpected(old.error());
       write.old_leaf_hash = stored_leaf_hash(write.key, old->value);
@@ -325,17 +327,22 @@ Result<RecoveredLog> recover(const LogStoreParts& parts, const LogStoreOptions& 
   }
   const auto resealing = parts.table.get(Space::meta, Resealer::meta_key);
   if (!resealing) return std::unexpected(resealing.error());
+  Store::Opening opening;
+  for (PartitionId partition; partition.value < options.partitions; ++partition.value) {
+    opening.roots.push_back(data.root_of(partition));
+  }
   auto replayed =
       replay_log(parts.files, {.directory = options.directory, .log_id = log_id, .table = *table},
                  [&](LogPosition position, std::vector<Write> writes) {
                    if (*resealing) erase_revealing(options, writes);
-                   return apply(data, position, std::move(writes));
+                   return apply(data, position, std::move(writes), opening);
                  });
   if (!replayed) return std::unexpected(std::move(replayed).error());
   auto of_table = losses->store(parts.table, replayed->end.run);
   if (!of_table) return std::unexpected(std::move(of_table).error());
   RecoveredLog log{.writer = nullptr, .note = *std::move(of_table)};
   log.has_table_losses = !log.note.empty();
+  log.opening = std::move(opening);
   if (replayed->is_damaged) {
     // Part of the log is lost, and new appends will continue after that gap. The log position
     // stored in the table must therefore move past the gap, too. Normally the checkpoint after the

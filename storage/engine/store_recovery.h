@@ -18,6 +18,7 @@ struct RecoveredLog {
   bool has_table_losses = false;
   /// See ValueFiles::open().
   std::optional<ValueFiles::Note> new_format = {};
+  std::optional<Store::Opening> opening = {};
 };
 
 /// Opens or creates the table's log and prepares it for new writes. Loads the Merkle trees, replays

@@ -32,6 +32,7 @@ OverlayEntry* OverlayEntry::make(Arena& arena, BytesView key) {
 void OverlayEntry::set(Arena& arena, LogPosition position, std::optional<BytesView> value) {
   position_ = position;
   has_value_ = value.has_value();
+  is_streamed_ = false;
   if (!value) return;
   if (value->size() > value_room_) {
     value_ = static_cast<char*>(arena.allocate(value->size()));
@@ -44,6 +45,7 @@ void OverlayEntry::set(Arena& arena, LogPosition position, std::optional<BytesVi
 void OverlayEntry::adopt(Arena& arena, LogPosition position, Bytes value) {
   position_ = position;
   has_value_ = true;
+  is_streamed_ = false;
   value_room_ = value_bytes_ = static_cast<std::uint32_t>(value.size());
   value_ = arena.adopt(std::move(value));
 }

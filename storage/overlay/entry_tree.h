@@ -24,6 +24,9 @@ class OverlayEntry {
   }
   /// The log position of the append that wrote the value.
   [[nodiscard]] LogPosition position() const { return position_; }
+  /// See Write::is_streamed. set() and adopt() clear this flag.
+  [[nodiscard]] bool is_streamed() const { return is_streamed_; }
+  void mark_streamed() { is_streamed_ = true; }
   /// Replaces the value. Reuses the old value's memory if the new one fits.
   void set(Arena& arena, LogPosition position, std::optional<BytesView> value);
   /// Like set(), but does not copy the value.
@@ -39,6 +42,7 @@ class OverlayEntry {
   std::uint32_t value_bytes_ = 0;
   std::uint32_t value_room_ = 0;
   bool has_value_ = false;
+  bool is_streamed_ = false;
 };
 
 /// A B+ tree that keeps an overlay's entries in key order. Entries are never removed.

@@ -113,12 +113,15 @@ void Overlay::apply(LogPosition position, Space space, BytesView key,
 }
 
 void Overlay::apply(LogPosition position, Write& write) {
-  if (!write.value || write.value->size() < limits::adopted_value_bytes) {
-    return apply(position, write.space, write.key, write.value);
-  }
   check(position >= last_, "an overlay is filled in the log's order");
   last_ = position;
-  entry_for(index_of(write.space), write.key).adopt(arena_, position, std::move(*write.value));
+  OverlayEntry& entry = entry_for(index_of(write.space), write.key);
+  if (!write.value || write.value->size() < limits::adopted_value_bytes) {
+    entry.set(arena_, position, write.value);
+  } else {
+    entry.adopt(arena_, position, std::move(*write.value));
+  }
+  if (write.is_streamed) entry.mark_streamed();
 }
 
 OverlayEntry& Overlay::entry_for(std::size_t space, BytesView key) {
@@ -150,7 +153,9 @@ void Overlay::merge(const Overlay& newer) {
   check(newer.is_empty() || newer.last_ >= last_, "overlays are merged in the log's order");
   for (std::size_t space = 0; space < spaces; ++space) {
     for (auto at = newer.trees_[space].begin(); const auto* entry = at.entry(); at.advance()) {
-      entry_for(space, entry->key()).set(arena_, entry->position(), entry->value());
+      OverlayEntry& own = entry_for(space, entry->key());
+      own.set(arena_, entry->position(), entry->value());
+      if (entry->is_streamed()) own.mark_streamed();
     }
   }
   last_ = std::max(last_, newer.last_);

@@ -12,6 +12,7 @@
 namespace coterie::runs {
 
 /// The files that one commit writes: one for each space that changes, or several on a small disk.
+/// Many streamed records get files of their own, in an older run if that has room for them.
 /// The destructor removes them, unless a version with them was published.
 class NewRuns {
  public:
@@ -33,6 +34,15 @@ class NewRuns {
     std::uint64_t entry_bytes = 0;
     std::uint64_t dead_bytes = 0;
   };
+
+  using Entries = std::span<const Table::Entry* const>;
+
+  [[nodiscard]] Result<void> write_streamed(RunFolder& folder, const Merges& merges, Version& next);
+  /// Writes the first entries into one file, and removes them from `entries`.
+  [[nodiscard]] Result<std::shared_ptr<const RunFile>> write_file(RunFolder& folder,
+                                                                  std::uint64_t most_bytes,
+                                                                  Runs older, const Part& part,
+                                                                  Entries& entries);
 
   std::array<Part, spaces> parts_;
   std::vector<std::unique_ptr<RunFolder::NewFile>> files_;

@@ -32,6 +32,13 @@ inline constexpr unsigned compaction_room_retries = 8;
 // If the table of an earlier release cannot be converted, the next try begins after this time.
 inline constexpr auto conversion_retry = std::chrono::seconds(60);
 
+// Streamed records join an existing run if those of one commit lie in this many of its gaps, and
+// fill this part of a file. The run takes no more of them when it has too many files or pieces.
+inline constexpr std::size_t streamed_gaps = 32;
+inline constexpr std::uint64_t streamed_file_part = 16;
+inline constexpr std::size_t streamed_run_files = 256;
+inline constexpr std::size_t streamed_run_pieces = 1024;
+
 // The table rewrites its files this long after the last drop of a partition. A file holds many
 // partitions, so without the pause, each drop would rewrite it again.
 inline constexpr auto reclaim_pause = std::chrono::seconds(10);

@@ -451,7 +451,7 @@ bool RunTable::touch(Wanted& wanted, const OnTouched& on_touched) const {
       {.space = wanted.space,
        .from = from,
        .to = wanted.to,
-       .reads_ahead = wanted.records >= limits::scan_page_records,
+       .reads_ahead = wanted.records > limits::stream_batch_records,
        .order = wanted.descends ? ScanOrder::descending : ScanOrder::ascending});
   std::size_t bytes = 0;
   for (std::size_t passed = 0; cursor.next(); ++passed) {

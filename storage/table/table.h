@@ -46,6 +46,8 @@ class Table : public TableView {
     Space space = Space::records;
     BytesView key;
     std::optional<BytesView> value;  // the value to store; nullopt erases the key
+    /// True for a record that a stream has brought. Its neighbours are probably new, too.
+    bool is_streamed = false;
   };
 
   /// Writes `entries` and `position` to the table, atomically and durably. `position` says how much

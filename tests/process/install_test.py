@@ -21,7 +21,7 @@ COMMANDS = {
                       "repair", "verify", "scrub", "compact",
                       "join", "leave", "replace", "weight", "zone", "site",
                       "replicas", "remove", "balance", "plan", "commit", "unstage", "clear",
-                      "abort", "pause", "resume", "autopilot",
+                      "abort", "pause", "resume", "rates", "autopilot",
                       "drain", "bucket", "index", "backup", "restore", "verify-backup",
                       "force-lineage", "transfers", "config", "certificates", "keys", "user",
                       "local"],

@@ -99,6 +99,7 @@ foreach name, options : {
   'threads': {'suites': ['asan', 'tsan']},
   'tls': {'needs': coterie_bench},
   'tools': {'needs': client_example},
+  'transfers': {'needs': coterie_bench},
   'trouble': {},
   'upgrade': {'needs': load},
   'upgrade_features': {},

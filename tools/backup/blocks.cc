@@ -50,7 +50,10 @@ Result<void> Blocks::append(BytesView contents, Role role) {
   writer.u32(static_cast<std::uint32_t>(stored.size()));
   writer.u64(hash64(stored, end));
   writer.raw(stored);
-  return file->write_at(std::exchange(end, end + block.size()), block);
+  const std::uint64_t at = std::exchange(end, end + block.size());
+  auto done = file->write_at(at, block);
+  const bool is_sync_due = at / limits::backup_sync_bytes != end / limits::backup_sync_bytes;
+  return done && is_sync_due ? file->sync() : done;
 }
 
 Result<Bytes> Blocks::take(Role role) {

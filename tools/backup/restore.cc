@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "client/core/backup_request.h"
+#include "tools/backup/restore_batches.h"
 
 namespace coterie::backup {
 namespace {
@@ -33,14 +34,18 @@ class Restorer {
       wire::append_step(change_of(staging->second, key),
                         {.key = key.sort_key, .value = item.value});
     } else if (!wire::has_kind(item.value, wire::ItemKind::register_head)) {
-      const auto siblings = wire::decode_siblings(item.value);
-      if (!siblings) return std::unexpected(siblings.error());
-      add_puts(staging->second, key, *siblings);
+      records_.push_back({.bucket = &staging->second,
+                          .partition_key = Bytes(key.partition_key),
+                          .sort_key = Bytes(key.sort_key),
+                          .siblings = Bytes(item.value)});
     }
     tally_.add(item);
     bytes_ += item.key.size() + item.value.size();
-    const bool is_full = puts_.size() + changes_.size() >= limits::restore_window ||
-                         bytes_ >= limits::restore_window_bytes;
+    // A large value needs only one step of its owners, so more of them may be on their way.
+    const bool are_many = records_.size() >= limits::restore_window;
+    const bool is_full =
+        changes_.size() >= limits::restore_window ||
+        bytes_ >= (are_many ? limits::restore_batches_bytes : limits::restore_window_bytes);
     if (!is_full) return {};
     restore_.progress(share_before(item.key));
     return flush();
@@ -50,6 +55,20 @@ class Restorer {
   Result<void> flush() {
     restore_.pace.wait();
     restore_.pace.count(std::exchange(bytes_, 0));
+    const auto records = std::exchange(records_, {});
+    if (batches_.send(records)) return send_all();
+    for (const StagedRecord& record : records) {
+      auto done = add_puts(record);
+      if (done && puts_.size() >= limits::restore_window) done = send_all();
+      if (!done) return done;
+    }
+    return send_all();
+  }
+
+  [[nodiscard]] std::uint64_t records() const { return tally_.records; }
+
+ private:
+  Result<void> send_all() {
     for (;;) {
       auto sent = patiently([this] { return send(); });
       if (!sent || halves_.empty()) return sent;
@@ -60,9 +79,6 @@ class Restorer {
     }
   }
 
-  [[nodiscard]] std::uint64_t records() const { return tally_.records; }
-
- private:
   /// Returns the patch to which the record with `key` must be appended. Records of one register are
   /// collected in one write. A new write is queued if the last one is full or is for another
   /// register.
@@ -76,19 +92,22 @@ class Restorer {
     return changes_.back().arguments;
   }
 
-  void add_puts(const std::string& bucket, const ItemKey& key, const wire::SiblingViews& siblings) {
+  Result<void> add_puts(const StagedRecord& record) {
+    const auto siblings = wire::decode_siblings(record.siblings);
+    if (!siblings) return std::unexpected(siblings.error());
     std::uint32_t index = 0;
-    for (const wire::SiblingView& sibling : siblings) {
+    for (const wire::SiblingView& sibling : *siblings) {
       const wire::RestoredSibling origin{.index = index++,
                                          .timestamp = sibling.timestamp,
                                          .expires_ms = sibling.expires_ms,
                                          .type = sibling.type};
-      puts_.push_back(client::Write::put({.bucket = bucket,
-                                          .partition_key = Bytes(key.partition_key),
-                                          .sort_key = Bytes(key.sort_key)},
+      puts_.push_back(client::Write::put({.bucket = *record.bucket,
+                                          .partition_key = record.partition_key,
+                                          .sort_key = record.sort_key},
                                          Bytes(sibling.value),
                                          client::Context::from_bytes(wire::encode(origin))));
     }
+    return {};
   }
 
   /// Splits a register change that was too large, and queues both halves for sending. Returns false
@@ -132,6 +151,9 @@ class Restorer {
   }
 
   Restore& restore_;
+  ClientShards shards_{restore_.client};
+  RestoreBatches batches_{shards_};
+  std::vector<StagedRecord> records_;
   std::vector<client::Write> puts_;
   std::vector<client::BackupRequest> changes_;
   std::vector<client::BackupRequest> halves_;  // unsent parts of changes that were too large

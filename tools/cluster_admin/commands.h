@@ -69,5 +69,7 @@ namespace coterie::admin_tool {
 [[nodiscard]] Command force_lineage_command();
 // Defined in commands/transfers_command.cc:
 [[nodiscard]] Command transfers_command();
+// Defined in commands/rates_command.cc:
+[[nodiscard]] Command rates_command();
 
 }  // namespace coterie::admin_tool

@@ -30,8 +30,8 @@ std::vector<Command> all_commands() {
           abort_command(),   pause_command(),         resume_command(),        autopilot_command(),
           drain_command(),   bucket_command(),        index_command(),         backup_command(),
           restore_command(), verify_backup_command(), force_lineage_command(), transfers_command(),
-          config_command(),  certificates_command(),  keys_command(),          user_command(),
-          local_command()};
+          rates_command(),   config_command(),        certificates_command(),  keys_command(),
+          user_command(),    local_command()};
 }
 
 constexpr const char* exit_codes =

@@ -402,6 +402,15 @@ void Orders::carry_out(const topology::SetAutopilot& order, Answered done) {
   propose_entry(set, std::move(done));
 }
 
+void Orders::carry_out(const topology::SetRates& order, Answered done) {
+  const auto set = [this, order](EpochContents& next) {
+    next.rates = {.stream_bytes = order.stream_bytes.value_or(next.rates.stream_bytes),
+                  .repair_bytes = order.repair_bytes.value_or(next.rates.repair_bytes)};
+    return check_if(next.rates != Rates(), *view_(), wire::moving_feature);
+  };
+  propose_entry(set, std::move(done));
+}
+
 void Orders::carry_out(const topology::StageBalance& order, Answered done) {
   if (order.resets) {
     const Epoch& epoch = *epochs_.newest();

@@ -88,6 +88,7 @@ class Orders {
   void carry_out(const topology::DeleteBucket& order, Answered done);
   void carry_out(const topology::Abort& order, Answered done);
   void carry_out(const topology::SetAutopilot& order, Answered done);
+  void carry_out(const topology::SetRates& order, Answered done);
   void carry_out(const topology::StageBalance& order, Answered done);
   /// Executes all other orders, such as Pause. Proposes a new epoch with the
   /// change that the order asks for, and answers with the result.

@@ -121,7 +121,8 @@ plan::PlanFacts Planner::facts_in(const FactsByAddress& answers) const {
   const Epoch& base = *seams_.epochs.newest();
   plan::PlanFacts facts;
   facts.partition_bytes.resize(base.partitions());
-  facts.bytes_a_second_most = stream_bytes_a_second_;
+  const std::uint64_t set_rate = base.contents().rates.stream_bytes;
+  facts.bytes_a_second_most = set_rate != 0 ? set_rate : stream_bytes_a_second_;
   for (const auto& [address, answer] : answers) {
     if (!answer) continue;
     const auto& sizes = answer->sizes;
@@ -133,9 +134,8 @@ plan::PlanFacts Planner::facts_in(const FactsByAddress& answers) const {
       auto& bytes = facts.partition_bytes[sizes.partitions[i]];
       bytes = std::max(bytes, sizes.partition_bytes[i]);
     }
-    const auto rate = sizes.stream_bytes_a_second;
-    const bool is_slower = facts.bytes_a_second == 0 || rate < facts.bytes_a_second;
-    if (rate != 0 && is_slower) facts.bytes_a_second = rate;
+    // A node that has received little has measured mostly the beginnings of its streams.
+    facts.bytes_a_second = std::max(facts.bytes_a_second, sizes.stream_bytes_a_second);
   }
   const auto view = seams_.view();
   facts.unsure = copies_where(*view, [](const CopyHealth& copy) { return !copy.is_source; });

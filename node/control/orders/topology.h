@@ -151,10 +151,16 @@ struct StageBalance {
   bool resets = false;  ///< stage the plan that undoes all balancing instead
 };
 
+/// Changes the rates of streams and repairs. A rate that is not given stays as it is.
+struct SetRates {
+  std::optional<std::uint64_t> stream_bytes = {};
+  std::optional<std::uint64_t> repair_bytes = {};
+};
+
 using Order =
     std::variant<Look, Stage, Unstage, Clear, Commit, Abort, Pause, CreateBucket, SetBucket,
                  AdoptRedis, DeleteBucket, FinishRestore, FenceBuckets, ForceLineage,
-                 CreateFileStore, SetAutopilot, StageBalance, CreateIndex, DropIndex>;
+                 CreateFileStore, SetAutopilot, StageBalance, CreateIndex, DropIndex, SetRates>;
 
 /// The state of the ring after an order was carried out.
 struct Answer {

@@ -76,6 +76,7 @@ void hide_sites(EpochContents& contents) {
 EpochContents as_known_to(std::uint64_t features, EpochContents contents) {
   const auto knows = [features](std::uint64_t feature) { return (features & feature) != 0; };
   contents.autopilot = {};
+  contents.rates = {};
   for (Member& member : contents.members) member.tilt = 0;
   contents.has_large_changes = false;
   for (Bucket& bucket : contents.buckets) {

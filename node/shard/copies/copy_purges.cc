@@ -95,7 +95,9 @@ Result<CopyPurges::Listed> CopyPurges::list(const wire::PurgeList& message, Wall
   const auto found = held_.find(message.scope, replica::Use::read);
   if (!found) return std::unexpected(found.error());
   const auto& copy = **found;
-  PurgeSchedule& schedule = held_.writer().purge_schedule();
+  SliceBook& slices = held_.writer().slices();
+  PurgeSchedule& schedule = slices.schedule();
+  const bool learns_buckets = !slices.buckets().is_known(copy.partition());
   auto page = schedule.due(copy.partition(), message.from, now);
   Listed out{
       .listing = {.generation = copy.generation(), .purged = copy.purged(), .actor = copy.actor()},
@@ -110,6 +112,7 @@ Result<CopyPurges::Listed> CopyPurges::list(const wire::PurgeList& message, Wall
       reach = key;
       return false;
     }
+    if (learns_buckets) slices.buckets().note_write(key);
     const WallTime due = examine(key, stored, search);
     if (due != WallTime::max()) times.emplace_back(key, due);
     return true;
@@ -134,7 +137,11 @@ Result<CopyPurges::Listed> CopyPurges::list(const wire::PurgeList& message, Wall
       due = list_versions(key, *record, Resolver::merge, now, out.listing);
     }
   }
-  for (const KeyRange& range : read) schedule.forget(copy.partition(), range);
+  for (const KeyRange& range : read) {
+    if (slices.buckets().note_read(copy.partition(), range))
+      schedule.forget(copy.partition(), range);
+    slices.note_change(copy.partition());
+  }
   for (const auto& [key, due] : times) schedule.note(key, due);
   schedule.shrink(copy.partition());
   std::ranges::sort(out.listing.entries, {}, &transfer::PurgeEntry::key);

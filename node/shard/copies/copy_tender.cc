@@ -1,8 +1,5 @@
 #include "node/shard/copies/copy_tender.h"
 
-#include <utility>
-#include <vector>
-
 #include "base/limits.h"
 
 namespace coterie {
@@ -11,24 +8,15 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr auto yield_pause = 50ms;
+constexpr auto dropping_pause = 50ms;
 constexpr auto refused_pause = 1s;
 
 }  // namespace
 
-CopyTender::CopyTender(const Walker::Parts& parts, HeldCopies& copies,
-                       std::function<bool()> should_yield)
+CopyTender::CopyTender(const Walker::Parts& parts, HeldCopies& copies)
     : copies_(copies),
-      should_yield_(std::move(should_yield)),
-      walker_(parts, [this] { on_wake(); }) {
+      walker_(parts, [this] { walker_.read_ahead(copies_.wanted_by_tend(), [this] { step(); }); }) {
   copies_.set_work_handler([this] { walker_.wake_after(limits::copy_tend_pause); });
-}
-
-void CopyTender::on_wake() {
-  // A step that reads nothing costs little, and a change of owners may wait for it.
-  std::vector<Wanted> pages = copies_.wanted_by_tend();
-  if (!pages.empty() && should_yield_()) return walker_.wake_after(yield_pause);
-  walker_.read_ahead(std::move(pages), [this] { step(); });
 }
 
 void CopyTender::step() {
@@ -38,7 +26,7 @@ void CopyTender::step() {
     case HeldCopies::Tended::more:
       return walker_.wake_after(limits::copy_tend_pause);
     case HeldCopies::Tended::waiting:
-      return walker_.wake_after(yield_pause);
+      return walker_.wake_after(dropping_pause);
     case HeldCopies::Tended::refused:
       return walker_.wake_after(refused_pause);
   }

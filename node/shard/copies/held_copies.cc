@@ -29,7 +29,7 @@ void HeldCopies::set_epoch(std::shared_ptr<const Epoch> epoch, NodeId self, Shar
       epoch_ != nullptr && (epoch->replicas() < epoch_->replicas() ||
                             !std::ranges::equal(epoch->sites(), epoch_->sites()));
   epoch_ = std::move(epoch);
-  writer_.purge_schedule().set_epoch(epoch_);
+  writer_.slices().set_epoch(epoch_);
   const bool is_start = by_partition_.empty();
   by_partition_.resize(epoch_->partitions());
   self_ = self;
@@ -158,7 +158,20 @@ std::optional<HeldCopies::Filling> HeldCopies::filling(PartitionId partition) co
   return Filling{.change = fence.gained_in, .began_empty = began_empty_.contains(partition)};
 }
 
+/// A copy must not count as complete while a crash could still lose records of a stream.
+Result<void> HeldCopies::check_streamed(PartitionId partition) {
+  const auto streamed = streamed_.find(partition);
+  if (streamed == streamed_.end()) return {};
+  if (store_.checkpointed() < streamed->second && !is_planted("refill before checkpoint")) {
+    store_.request_checkpoint();
+    return fail(ErrorCode::unsure, "the new records of this copy are not stored yet; try again");
+  }
+  streamed_.erase(streamed);
+  return {};
+}
+
 Result<void> HeldCopies::note_filled(PartitionId partition) {
+  if (auto stored = check_streamed(partition); !stored) return stored;
   const auto cleared = store_.clear_damage(partition);
   if (!cleared) return std::unexpected(cleared.error());
   return {};
@@ -430,6 +443,7 @@ Result<LogPosition> HeldCopies::refilled(PartitionId partition) {
     return fail(ErrorCode::unsure,
                 "the old records of this copy are still being removed; try again later");
   }
+  if (auto stored = check_streamed(partition); !stored) return std::unexpected(stored.error());
   if (copy->is_in_doubt()) {
     if (auto ended = doubt_.end(*copy); !ended) return std::unexpected(ended.error());
   }

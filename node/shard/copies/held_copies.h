@@ -148,6 +148,11 @@ class HeldCopies {
   /// Returns the state of a copy that is being filled. Returns nullopt if this node has no copy of
   /// the partition, or if the copy is not being filled.
   [[nodiscard]] std::optional<Filling> filling(PartitionId partition) const;
+  /// Call this after a write with Write::is_streamed. Until a checkpoint has stored it,
+  /// note_filled() and refilled() fail with `unsure`.
+  void note_streamed(PartitionId partition, LogPosition position) {
+    streamed_[partition] = position;
+  }
   /// Call this when a filling copy has received all records. Until then, a copy of a node that has
   /// lost data stays marked as damaged, and a cut-over makes it unsure. Store errors are passed on.
   [[nodiscard]] Result<void> note_filled(PartitionId partition);
@@ -214,6 +219,7 @@ class HeldCopies {
   void gain(replica::PartitionCopy& copy, replica::FenceState& fence, const Change& change);
   void on_emptied(replica::PartitionCopy& copy, bool is_filling);
   [[nodiscard]] bool has_work() const { return !purges_.emptying().empty() || left_.has_work(); }
+  [[nodiscard]] Result<void> check_streamed(PartitionId partition);
   Result<void> pause_votes(replica::PartitionCopy& copy);
   void let_go(ShardIndex shard, std::uint16_t shards, bool is_start);
   [[nodiscard]] std::optional<PartitionId> next_to_empty() const;
@@ -233,6 +239,7 @@ class HeldCopies {
   std::set<PartitionId> began_empty_;
   // Copies that are unsure only because they are being emptied.
   std::set<PartitionId> sound_once_empty_;
+  std::map<PartitionId, LogPosition> streamed_;
   CopyFences fences_;
   CopyDoubt doubt_;
   PurgeStates purges_;

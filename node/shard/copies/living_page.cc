@@ -104,6 +104,17 @@ std::size_t scan_steps(std::size_t records, bool is_cold) {
   return is_cold ? std::max(records + 1, cold_scan_steps) : records + limits::range_scan_records;
 }
 
+/// Returns the parts of the scan's range that may have records of its bucket.
+std::vector<BucketSlices::Stretch> parts_to_read(const BucketSlices* slices,
+                                                 const wire::ReplicaScan& message) {
+  const KeyRange range{Bytes(message.from), Bytes(message.to)};
+  const bool has_one_token = message.to.starts_with(message.from.substr(0, sizeof(Token))) &&
+                             message.from.size() > sizeof(Token);
+  if (slices == nullptr || message.descends || has_one_token) return {{range}};
+  return slices->stretches(message.scope.partition, range,
+                           [&message](BucketId bucket) { return bucket == message.bucket; });
+}
+
 /// The walk through the range. An *edge* is the bound between the read and the unread keys.
 class LivingWalk {
  public:
@@ -118,24 +129,33 @@ class LivingWalk {
 
   Result<CopyPage> read() {
     (void)jump();
-    do {
-      has_jumped_ = false;
-      const Bytes edge = edge_;
-      const BytesView from = asked_.descends ? asked_.from : edge;
-      const BytesView to = asked_.descends ? edge : asked_.to;
-      if (!to.empty() && from >= to) break;
-      const Store::Visitor visit = std::bind_front(&LivingWalk::visit, this);
-      const auto read =
-          asked_.descends ? scan_.store.skim_back(Detail::outline, Space::records, from, to, visit)
-                          : scan_.store.skim(Detail::outline, Space::records, from, to, visit);
-      if (!read) return std::unexpected(read.error());
-    } while (has_jumped_);
-    if (damage_) return scan_.on_damage(edge_, *damage_);
+    for (const BucketSlices::Stretch& part : parts_to_read(scan_.slices, asked_)) {
+      if (!asked_.descends) edge_ = std::max(edge_, part.keys.from);
+      if (auto read = read_until(part.keys.to); !read) return std::unexpected(read.error());
+      if (damage_) return scan_.on_damage(edge_, *damage_);
+      if (page_.is_truncated) break;
+    }
     end_run();
     return fill_values();
   }
 
  private:
+  Result<void> read_until(BytesView end) {
+    do {
+      has_jumped_ = false;
+      const Bytes edge = edge_;
+      const BytesView from = asked_.descends ? asked_.from : edge;
+      const BytesView to = asked_.descends ? edge : end;
+      if (!to.empty() && from >= to) break;
+      const Store::Visitor visit = std::bind_front(&LivingWalk::visit, this);
+      const auto read =
+          asked_.descends ? scan_.store.skim_back(Detail::outline, Space::records, from, to, visit)
+                          : scan_.store.skim(Detail::outline, Space::records, from, to, visit);
+      if (!read) return read;
+    } while (has_jumped_);
+    return {};
+  }
+
   /// The consecutive dead records that the walk has just skipped.
   struct Run {
     Bytes begin;
@@ -261,6 +281,27 @@ class LivingWalk {
   std::optional<Error> damage_;  // the error of the damaged record at `edge_`
 };
 
+/// Describes as many of the parts as a cold walk for `page` will probably read.
+std::vector<Wanted> wanted_in(const Store& store, const std::vector<BucketSlices::Stretch>& parts,
+                              Wanted page, PartitionId partition) {
+  const PartitionTree* tree = store.tree(partition);
+  const auto records = static_cast<double>(tree == nullptr ? 0 : tree->root().records);
+  std::vector<Wanted> out;
+  std::size_t left = scan_steps(page.records, true);
+  for (const auto& [keys, share] : parts) {
+    page.key = keys.from;
+    page.to = keys.to;
+    // For more records than this, the table also reads pages beyond the range.
+    constexpr std::size_t few = limits::stream_batch_records;
+    const auto expected = static_cast<std::size_t>(share * records);
+    page.records = expected < few / 2 ? few : left;
+    out.push_back(page);
+    left -= std::min(left, expected);
+    if (left == 0) break;
+  }
+  return out;
+}
+
 }  // namespace
 
 Result<CopyPage> read_living_page(const LivingScan& scan) {
@@ -269,7 +310,8 @@ Result<CopyPage> read_living_page(const LivingScan& scan) {
 }
 
 std::vector<Wanted> wanted_for_page(Store& store, const DeadStretches& stretches,
-                                    const wire::ReplicaScan& message, bool is_merging) {
+                                    const BucketSlices& slices, const wire::ReplicaScan& message,
+                                    bool is_merging) {
   if (message.stands_in || is_barren(store, message)) return {};
   const std::size_t records = page_records(message.limit_records);
   // One more record shows whether there is a next page.
@@ -284,6 +326,13 @@ std::vector<Wanted> wanted_for_page(Store& store, const DeadStretches& stretches
   const auto* dead = may_use_stretches(message) ? stretch_at(stretches, edge, message) : nullptr;
   if (dead != nullptr) edge = page.descends ? dead->from : dead->to;
   if (!page.to.empty() && page.key >= page.to) return {};
+  const auto parts = parts_to_read(message.takes_reach ? &slices : nullptr, message);
+  if (parts.empty()) return {};
+  if (parts.size() > 1) return wanted_in(store, parts, page, message.scope.partition);
+  if (parts.front().share < 1) {
+    page.key = parts.front().keys.from;
+    page.to = parts.front().keys.to;
+  }
   Wanted passed = page;
   passed.records = scan_steps(records, true);
   passed.detail = Detail::outline;

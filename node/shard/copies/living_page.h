@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/wire/messages.h"
+#include "node/shard/copies/bucket_slices.h"
 #include "node/shard/copies/copy_answers.h"
 #include "node/shard/copies/dead_stretches.h"
 #include "ring/bucket.h"
@@ -18,6 +19,7 @@ struct LivingScan {
   const wire::ReplicaScan& message;
   /// Returns the error of a read that meets a damaged record.
   std::function<std::unexpected<Error>(BytesView key, const Error&)> on_damage;
+  const BucketSlices* slices = nullptr;  ///< without them, the scan reads all of its range
 };
 
 /// Reads one page of a client's scan (docs/internals/replication.md, Scans). Unlike read_page(), it
@@ -29,6 +31,7 @@ struct LivingScan {
 /// Describes the records that a cold store must fetch for this page. The result is empty if the
 /// page needs none.
 [[nodiscard]] std::vector<Wanted> wanted_for_page(Store& store, const DeadStretches& stretches,
+                                                  const BucketSlices& slices,
                                                   const wire::ReplicaScan& message,
                                                   bool is_merging);
 

@@ -99,20 +99,22 @@ Result<void> LocalCopies::take_seen(replica::PartitionCopy& copy,
   if (put.seen.generation < copy.purged()) {
     return fail(ErrorCode::unavailable, "a purge has interrupted the write; nothing was executed");
   }
-  const auto taken = take(copy, put.seen.generation, put.key, put.seen.record, put.resolver, false);
+  const auto taken =
+      take(copy, put.seen.generation, put.key, put.seen.record, put.resolver, Taking::plain);
   if (!taken) return std::unexpected(taken.error());
   return {};
 }
 
 Result<LogPosition> LocalCopies::take(replica::PartitionCopy& copy, Generation generation,
                                       BytesView key, BytesView record, Resolver resolver,
-                                      bool replaces_damaged) {
+                                      Taking taking) {
   if (is_of_deleted_bucket(held_.epoch(), key)) return bucket_is_deleted();
   if (auto ready = check_backlog(store_); !ready) return std::unexpected(ready.error());
   if (auto adopted = held_.adopt_generation(copy, generation); !adopted) {
     return std::unexpected(adopted.error());
   }
-  const replica::MergeOptions options{.resolver = resolver, .replaces_damaged = replaces_damaged};
+  const replica::MergeOptions options{.resolver = resolver,
+                                      .replaces_damaged = taking == Taking::replaces_damaged};
   auto stored = store_.read_outline(key);
   if (!stored) return std::unexpected(stored.error());
   auto merged = replica::merge(copy, key, stored->value, record, options);
@@ -157,14 +159,20 @@ Result<LogPosition> LocalCopies::take(replica::PartitionCopy& copy, Generation g
   }
   ++counters_.merged;
   const bool is_theirs = merged->outcome == replica::MergeOutcome::take_incoming;
-  return held_.writer().replace({.key = key,
-                                 .record = is_theirs ? record : merged->record,
-                                 .old_leaf_hash = merged->old_leaf_hash,
-                                 .new_leaf_hash = merged->new_leaf_hash,
-                                 .replaces_damaged = merged->replaced_damaged,
-                                 .old_weight = old_weight,
-                                 .new_weight = merged->new_weight,
-                                 .purge_due = merged->purge_due});
+  // A complete copy answers scans, which rest on the log.
+  const bool is_streamed =
+      taking == Taking::streamed && !stored->value && copy.state() != replica::CopyState::full;
+  auto position = held_.writer().replace({.key = key,
+                                          .record = is_theirs ? record : merged->record,
+                                          .old_leaf_hash = merged->old_leaf_hash,
+                                          .new_leaf_hash = merged->new_leaf_hash,
+                                          .replaces_damaged = merged->replaced_damaged,
+                                          .is_streamed = is_streamed,
+                                          .old_weight = old_weight,
+                                          .new_weight = merged->new_weight,
+                                          .purge_due = merged->purge_due});
+  if (is_streamed && position) held_.note_streamed(copy.partition(), *position);
+  return position;
 }
 
 Result<coordinator::LocalMerged> LocalCopies::merge(const wire::ReplicaScope& scope, BytesView key,
@@ -172,7 +180,8 @@ Result<coordinator::LocalMerged> LocalCopies::merge(const wire::ReplicaScope& sc
                                                     coordinator::Tag tag) {
   const auto copy = held_.find(scope, replica::Use::write);
   if (!copy) return std::unexpected(copy.error());
-  const auto position = take(**copy, scope.generation, key, record, resolver, true);
+  const auto position =
+      take(**copy, scope.generation, key, record, resolver, Taking::replaces_damaged);
   if (!position) return std::unexpected(position.error());
   const Durability durability = durability_of(held_.epoch(), key);
   return coordinator::LocalMerged{.is_durable = gate_.durable_or_vote(*position, durability, tag)};
@@ -195,7 +204,8 @@ Result<RestsOn> LocalCopies::write(const wire::ReplicaWrite& message) {
   auto* copy = found ? *found : held_.unsure(message.scope);
   if (copy == nullptr) return std::unexpected(found.error());
   const auto position = take(*copy, message.scope.generation, message.key, message.record,
-                             resolver_of(held_.epoch(), message.key), message.is_repair);
+                             resolver_of(held_.epoch(), message.key),
+                             message.is_repair ? Taking::replaces_damaged : Taking::plain);
   // If the copy is unsure, answer with an error even if the record was stored. Such a copy must not
   // count towards the write quorum.
   if (!found) return std::unexpected(found.error());
@@ -264,7 +274,8 @@ Result<CopyPage> LocalCopies::scan(const wire::ReplicaScan& message) {
 std::vector<Wanted> LocalCopies::wanted_by(const wire::ReplicaScan& message) {
   if (held_.copy(message.scope.partition) == nullptr) return {};
   const Bucket* bucket = held_.epoch().bucket(message.bucket);
-  return wanted_for_page(store_, held_.writer().dead_stretches(message.hashes_dead), message,
+  return wanted_for_page(store_, held_.writer().dead_stretches(message.hashes_dead),
+                         held_.writer().slices().buckets(), message,
                          bucket != nullptr && bucket->is_merging());
 }
 
@@ -276,15 +287,16 @@ Result<CopyPage> LocalCopies::page(replica::PartitionCopy& copy, const wire::Rep
   if (message.descends && (!is_for_client || bucket->is_linearizable())) {
     return fail(ErrorCode::unavailable, "an owner cannot read this bucket in descending order yet");
   }
-  auto out = is_for_client
-                 ? read_living_page({store_, held_.writer().dead_stretches(message.hashes_dead),
-                                     *bucket, message, on_damage})
-                 : read_page({.scan = std::bind_front(&Store::scan, &store_, Space::records),
-                              .on_damage = on_damage,
-                              .epoch = held_.epoch(),
-                              .from = message.from,
-                              .to = message.to,
-                              .limit_records = message.limit_records});
+  auto out =
+      is_for_client
+          ? read_living_page({store_, held_.writer().dead_stretches(message.hashes_dead), *bucket,
+                              message, on_damage, &held_.writer().slices().buckets()})
+          : read_page({.scan = std::bind_front(&Store::scan, &store_, Space::records),
+                       .on_damage = on_damage,
+                       .epoch = held_.epoch(),
+                       .from = message.from,
+                       .to = message.to,
+                       .limit_records = message.limit_records});
   if (!out) return out;
   // The scan may return a record that has just been written, so the reply must wait until
   // everything now in the log is durable.
@@ -314,6 +326,40 @@ Result<LocalCopies::Inspected> LocalCopies::inspect(const wire::ReplicaInspect& 
 
 Result<void> LocalCopies::keep(PartitionId partition, Generation generation, BytesView key,
                                BytesView record, bool replaces_damaged) {
+  return keep(partition, generation, key, record,
+              replaces_damaged ? Taking::replaces_damaged : Taking::plain);
+}
+
+Result<void> LocalCopies::keep_streamed(PartitionId partition, Generation generation, BytesView key,
+                                        BytesView record) {
+  return keep(partition, generation, key, record, Taking::streamed);
+}
+
+Result<void> LocalCopies::restore(PartitionId partition, const Bucket& bucket, BytesView key,
+                                  const wire::SiblingViews& siblings) {
+  const auto copy =
+      held_.find({.partition = partition, .configuration = held_.epoch().configuration(partition)},
+                 replica::Use::mint);
+  if (!copy) return std::unexpected(copy.error());
+  std::optional<Bytes> record;
+  std::uint32_t index = 0;
+  for (const wire::SiblingView& sibling : siblings) {
+    const Bytes origin = wire::encode(wire::RestoredSibling{.index = index++,
+                                                            .timestamp = sibling.timestamp,
+                                                            .expires_ms = sibling.expires_ms,
+                                                            .type = sibling.type});
+    const replica::MintRequest request{
+        .context = origin, .value = sibling.value, .resolver = bucket.resolver, .is_restore = true};
+    auto minted = replica::mint(**copy, hybrid_clock_, key, record, request);
+    if (!minted) return std::unexpected(minted.error());
+    record = std::move(minted->record);
+  }
+  if (!record) return {};
+  return keep(partition, (*copy)->generation(), key, *record, Taking::plain);
+}
+
+Result<void> LocalCopies::keep(PartitionId partition, Generation generation, BytesView key,
+                               BytesView record, Taking taking) {
   if (auto serving = held_.check_serving(); !serving) return serving;
   auto* copy = held_.find(partition);
   if (copy == nullptr) return fail(ErrorCode::not_owner, "this node has no copy of the partition");
@@ -322,8 +368,7 @@ Result<void> LocalCopies::keep(PartitionId partition, Generation generation, Byt
     return fail(ErrorCode::stale_configuration,
                 "the record was read before a purge; read it again");
   }
-  const auto taken =
-      take(*copy, generation, key, record, resolver_of(held_.epoch(), key), replaces_damaged);
+  const auto taken = take(*copy, generation, key, record, resolver_of(held_.epoch(), key), taking);
   if (!taken) return std::unexpected(taken.error());
   return {};
 }

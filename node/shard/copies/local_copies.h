@@ -6,6 +6,7 @@
 
 #include "base/hlc.h"
 #include "base/limits.h"
+#include "base/wire/backup.h"
 #include "node/coordinator/common/local_replica.h"
 #include "node/replica/minted_keys.h"
 #include "node/shard/copies/copy_answers.h"
@@ -85,6 +86,13 @@ class LocalCopies final : public coordinator::LocalReplica {
   ///   this copy has a higher generation than `generation`
   [[nodiscard]] Result<void> keep(PartitionId partition, Generation generation, BytesView key,
                                   BytesView record, bool replaces_damaged);
+  /// Like keep(), for the sorted records of a stream. See Write::is_streamed.
+  [[nodiscard]] Result<void> keep_streamed(PartitionId partition, Generation generation,
+                                           BytesView key, BytesView record);
+  /// Stores a value of a backup in a staging bucket, as a restore's put does. Errors: not_owner,
+  /// unsure (the copy is not complete), those of replica::mint() and of keep().
+  [[nodiscard]] Result<void> restore(PartitionId partition, const Bucket& bucket, BytesView key,
+                                     const wire::SiblingViews& siblings);
   /// Removes a damaged local record that no owner can replace. Errors: not_owner, those of the
   /// store.
   [[nodiscard]] Result<void> drop_damaged(PartitionId partition, BytesView key);
@@ -93,10 +101,14 @@ class LocalCopies final : public coordinator::LocalReplica {
   void forget_minted(BytesView key) { minted_keys_.forget(key); }
 
  private:
+  enum class Taking : std::uint8_t { plain, replaces_damaged, streamed };
+
   /// Merges a record into the copy. `generation` is the purge generation at the time the record was
   /// read.
   Result<LogPosition> take(replica::PartitionCopy& copy, Generation generation, BytesView key,
-                           BytesView record, Resolver resolver, bool replaces_damaged);
+                           BytesView record, Resolver resolver, Taking taking);
+  Result<void> keep(PartitionId partition, Generation generation, BytesView key, BytesView record,
+                    Taking taking);
   /// Returns the Write::old_weight. `weighed` is set if mint() or merge() has weighed `stored`.
   [[nodiscard]] std::optional<Weight> old_weight_of(BytesView key, const Store::Stored& stored,
                                                     const std::optional<Weight>& weighed) const;

@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "base/instant.h"
+#include "node/shard/copies/ring_slices.h"
 #include "ring/epoch.h"
 #include "storage/records/key.h"
 #include "storage/store.h"
@@ -20,16 +21,14 @@ namespace coterie {
 /// Knows where and when a purge may find work in a shard's records (docs/internals/repair.md). It
 /// divides each partition into equal slices of tokens, and keeps the earliest due time of each. A
 /// slice may be due in vain, but never too late; the cleanup of expired keys relies on that, too.
-/// Nothing is stored on disk, so after a start all slices are due. Used by one thread.
+/// SliceBook stores the times. They take at most 4 MiB on a node. Used by one thread.
 class PurgeSchedule {
  public:
-  /// A partition has at most 2^8 slices, and the ring at most 2^18. So a node needs at most 4 MiB.
-  static constexpr int partition_slice_bits = 8;
-  static constexpr int ring_slice_bits = 18;
-
   explicit PurgeSchedule(const Store& store) : store_(store) {}
 
-  void set_epoch(std::shared_ptr<const Epoch> epoch);
+  /// If the store is not `is_empty`, all slices are due until they are restored or read.
+  void begin(std::shared_ptr<const Epoch> epoch, bool is_empty);
+  void set_epoch(std::shared_ptr<const Epoch> epoch) { epoch_ = std::move(epoch); }
   /// `on_urgent` is called whenever replica::purge_at_once is noted. It must not use the store.
   void set_on_urgent(std::function<void(PartitionId)> on_urgent) {
     on_urgent_ = std::move(on_urgent);
@@ -55,6 +54,11 @@ class PurgeSchedule {
   void forget(PartitionId partition, const KeyRange& read);
   /// Frees the memory of a partition in which nothing will be due.
   void shrink(PartitionId partition);
+  void note_empty(PartitionId partition) { partitions_[partition.value] = {.is_known = true}; }
+
+  void write(PartitionId partition, ByteWriter& writer) const;
+  /// Takes what write() has written.
+  void read(PartitionId partition, ByteReader& reader);
 
  private:
   using Seconds = std::uint32_t;  // since 1970, rounded down
@@ -68,24 +72,18 @@ class PurgeSchedule {
     Seconds others_due = never;
   };
   struct Partition {
-    bool is_known = false;      // false until the first forget(); all slices are due until then
-    std::vector<Slice> slices;  // may be empty if nothing will be due
-    Bytes unread;               // if set, a listing has ended at this key, and its slice stays due
+    bool is_known = false;  // false until the first forget(); all slices are due until then
+    std::vector<Slice> slices = {};  // may be empty if nothing will be due
+    Bytes unread = {};  // if set, a listing has ended at this key, and its slice stays due
   };
 
   [[nodiscard]] static Seconds seconds_of(WallTime time);
-  [[nodiscard]] std::size_t slice_count() const { return std::size_t{1} << slice_bits_; }
-  /// `key` must not lie before the partition. The result is at most slice_count().
-  [[nodiscard]] std::size_t slice_of(PartitionId partition, BytesView key) const;
-  /// Returns an empty key for the end of the ring.
-  [[nodiscard]] Bytes start_of(PartitionId partition, std::size_t slice) const;
 
   const Store& store_;
   std::shared_ptr<const Epoch> epoch_;
   std::vector<Partition> partitions_;
   std::function<void(PartitionId)> on_urgent_;
-  int slice_bits_ = 0;
-  int token_shift_ = 0;  // turns a token into the number of its slice in the ring
+  RingSlices ring_;
 };
 
 }  // namespace coterie

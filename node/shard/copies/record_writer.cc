@@ -60,15 +60,15 @@ void after_append(feed::KeyJournal* journal, HeardWrites& /*batch*/, bool is_sto
   if (is_stored) journal->confirm();
 }
 
-bool before_append(PurgeSchedule& schedule, HeardWrites& batch) {
-  for (const Write& each : batch.writes) schedule.note_write(each, batch.purge_due);
+bool before_append(SliceBook& slices, HeardWrites& batch) {
+  for (const Write& each : batch.writes) slices.note_write(each, batch.purge_due);
   return true;
 }
-void after_append(PurgeSchedule& schedule, HeardWrites& batch, bool is_stored) {
+void after_append(SliceBook& slices, HeardWrites& batch, bool is_stored) {
   if (is_stored) return;
   // The old records have stayed, and may be due.
   for (const Write& each : batch.writes) {
-    if (each.space == Space::records) schedule.note(each.key, WallTime());
+    if (each.space == Space::records) slices.schedule().note(each.key, WallTime());
   }
 }
 
@@ -148,6 +148,7 @@ Result<LogPosition> RecordWriter::replace(const Replacement& replacement) {
   write->old_leaf_hash = replacement.old_leaf_hash;
   write->new_leaf_hash = replacement.new_leaf_hash;
   write->replaces_damaged = replacement.replaces_damaged;
+  write->is_streamed = replacement.is_streamed;
   write->old_weight = replacement.old_weight;
   write->new_weight = replacement.new_weight;
   auto position = append({write, 1}, replacement.purge_due, true);
@@ -172,7 +173,9 @@ Result<LogPosition> RecordWriter::drop_damaged(BytesView key) {
 
 Result<void> RecordWriter::drop(PartitionId partition) {
   if (auto* indexes = std::get<index::Indexes*>(listeners_)) indexes->note_drop(partition);
-  return store_.drop(partition);
+  auto dropped = store_.drop(partition);
+  if (dropped) slices().note_empty(partition);
+  return dropped;
 }
 
 /// Returns true if the new record is smaller than the stored one. The promise for a delete counts

@@ -13,7 +13,7 @@
 #include "node/feed/note_logs.h"
 #include "node/replica/horizons.h"
 #include "node/shard/copies/dead_stretches.h"
-#include "node/shard/copies/purge_schedule.h"
+#include "node/shard/copies/slice_book.h"
 #include "storage/store.h"
 
 namespace coterie {
@@ -34,6 +34,7 @@ class RecordWriter {
     std::uint64_t new_leaf_hash = 0;
     bool replaces_damaged = false;
     bool uses_reserve = false;
+    bool is_streamed = false;
     std::optional<Weight> old_weight = {};
     std::optional<Weight> new_weight = {};
     std::optional<WallTime> purge_due = {};  ///< see PurgeSchedule::note_write()
@@ -52,7 +53,8 @@ class RecordWriter {
   void set_indexes(index::Indexes& indexes) { std::get<index::Indexes*>(listeners_) = &indexes; }
   /// Checks that the indexes can list the value of a client's put. Errors: too_large.
   [[nodiscard]] Result<void> check_value(BytesView key, BytesView value);
-  [[nodiscard]] PurgeSchedule& purge_schedule() { return std::get<PurgeSchedule>(listeners_); }
+  [[nodiscard]] SliceBook& slices() { return std::get<SliceBook>(listeners_); }
+  [[nodiscard]] PurgeSchedule& purge_schedule() { return slices().schedule(); }
   [[nodiscard]] replica::Horizons& horizons() { return std::get<replica::Horizons>(listeners_); }
   [[nodiscard]] DeadStretches& dead_stretches(bool with_hashes = false) {
     if (with_hashes) return std::get<HashedStretches>(listeners_);
@@ -84,7 +86,7 @@ class RecordWriter {
   Store& store_;
   // The parts that hear of each batch: in this order before the store gets it, and in the reverse
   // order afterwards. A new listener needs a before_append() in record_writer.cc.
-  std::tuple<feed::NoteLogs*, feed::KeyJournal*, PurgeSchedule, DeadStretches, HashedStretches,
+  std::tuple<feed::NoteLogs*, feed::KeyJournal*, SliceBook, DeadStretches, HashedStretches,
              replica::Horizons, index::Indexes*>
       listeners_;
   // The record, and then its notes. A member, so that replace() reuses the buffers.

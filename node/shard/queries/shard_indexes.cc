@@ -6,13 +6,13 @@
 #include <utility>
 
 #include "base/planted.h"
+#include "node/common/background_budget.h"
 #include "storage/counts/shard_counts.h"
 
 namespace coterie::queries {
 namespace {
 
 constexpr auto step_pause = std::chrono::milliseconds(1);
-constexpr auto step_yield_pause = std::chrono::milliseconds(20);
 
 /// Returns true if the copy would answer a get in its own configuration.
 bool answers_gets(const replica::PartitionCopy& copy, Durability durability) {
@@ -72,8 +72,10 @@ void ShardIndexes::fetch() {
 }
 
 void ShardIndexes::take_step() {
-  Duration pause = parts_.should_yield() ? step_yield_pause : step_pause;
-  if (parts_.store.backlog() < Backlog::clients_wait && !steps_.step()) pause = limits::full_retry;
+  Duration pause = limits::background_pause_most;
+  if (parts_.store.backlog() < Backlog::clients_wait) {
+    pause = steps_.step() ? Duration(step_pause) : limits::full_retry;
+  }
   if (steps_.has_work()) walker_.wake_after(pause);
 }
 

@@ -21,11 +21,10 @@ class ShardIndexes {
     NodeId self;
     ShardIndex shard;
     const Clock& clock;
-    Timers& timers;
+    Timers& timers;  ///< those of the BackgroundBudget
     Store& store;
     Log& log;
     HeldCopies& held;
-    std::function<bool()> should_yield;  ///< returns true while clients wait
     std::function<void(std::span<unsigned char>)> fill_secret;
   };
 

@@ -35,6 +35,14 @@ Result<KeyRange> range_asked(const Kept& kept, const wire::SnapshotRead& request
   return service::within(range_of(request.partition, epoch.partitions()), *scan);
 }
 
+/// Calls `read` when the records are in memory, and the budget of background work allows it.
+void read_in_turn(const ReadParts& parts, Wanted wanted, BackgroundBudget::Step read) {
+  parts.parked.when_at_hand(std::move(wanted),
+                            [&budget = parts.budget, read = std::move(read)]() mutable {
+                              budget.serve(std::move(read));
+                            });
+}
+
 /// One read. It collects a range of records from a quorum, and then the pages of a large register
 /// from any copy that has them. Its pending callbacks keep it alive.
 class RunningRead : public std::enable_shared_from_this<RunningRead> {
@@ -54,7 +62,7 @@ class RunningRead : public std::enable_shared_from_this<RunningRead> {
   }
 
   void start() {
-    parts_.parked.when_at_hand(kept_->wanted(scan_of(range_)), [self = shared_from_this()] {
+    read_in_turn(parts_, kept_->wanted(scan_of(range_)), [self = shared_from_this()] {
       auto own = self->kept_->page(self->scan_of(self->range_));
       if (!own) return self->done_(std::unexpected(own.error()));
       self->answers_[self->own_node()] = *std::move(own);
@@ -96,9 +104,11 @@ class RunningRead : public std::enable_shared_from_this<RunningRead> {
            std::function<void(const wire::SnapshotScanReply&)> take, Step next) {
     auto on_reply = [self = shared_from_this(), node, take = std::move(take),
                      next](const Reply& reply) {
+      const Instant began = self->parts_.clock.now();
       self->note(node, reply ? nullptr : &reply.error());
       if (reply) take(*reply);
       if (--self->awaited_ == 0) (self.get()->*next)();
+      self->parts_.budget.charge(began);
     };
     if (parts_.calls.ask_shard<wire::SnapshotScanReply>(
             node, scan.partition, scan, limits::snapshot_peer_wait, std::move(on_reply))) {
@@ -295,7 +305,7 @@ void serve_read(const ReadParts& parts, std::shared_ptr<Kept> kept,
     if (!page) return done(std::unexpected(page.error()));
     done(wire::encode(scan_reply<wire::SnapshotScanReply>(*page, scan.known_hash), {}));
   };
-  parts.parked.when_at_hand(wanted, std::move(answer));
+  read_in_turn(parts, wanted, std::move(answer));
 }
 
 }  // namespace coterie::snapshots

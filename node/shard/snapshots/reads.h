@@ -3,6 +3,7 @@
 #include <functional>
 #include <memory>
 
+#include "node/common/background_budget.h"
 #include "node/peers/peer_calls.h"
 #include "node/service/parked_frames.h"
 #include "node/shard/snapshots/kept.h"
@@ -15,6 +16,7 @@ struct ReadParts {
   const Clock& clock;
   Store& store;
   ParkedFrames& parked;
+  BackgroundBudget& budget;
   PeerCalls& calls;
   std::function<void()> settle;  ///< see Shard::settle()
 };

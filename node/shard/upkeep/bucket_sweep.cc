@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/codec.h"
+#include "node/common/background_budget.h"
 #include "node/feed/note_format.h"
 #include "node/shard/copies/key_bucket.h"
 #include "storage/records/record.h"
@@ -15,7 +16,9 @@ namespace {
 
 constexpr BytesView sweep_key = "b";
 constexpr std::uint8_t sweep_format = 1;
-constexpr auto sweep_yield_pause = std::chrono::milliseconds(50);
+/// One step reads at most this many records, in this many ranges.
+constexpr std::size_t sweep_records = 256;
+constexpr std::size_t sweep_ranges = 16;
 
 /// Returns the number of deleted buckets. Bucket ids are assigned consecutively, so each id that is
 /// missing from the epoch belongs to a deleted bucket.
@@ -35,12 +38,10 @@ Write erasure_of(BytesView key, BytesView record) {
 
 }  // namespace
 
-BucketSweep::BucketSweep(const Parts& parts, ShardIndex shard, std::function<bool()> should_yield)
-    : parts_(parts),
-      shard_(shard),
-      should_yield_(std::move(should_yield)),
-      walker_({parts_.clock, parts_.timers, parts_.store},
-              [this] { walker_.read_ahead({next_page()}, [this] { step(); }); }) {}
+BucketSweep::BucketSweep(const Parts& parts, ShardIndex shard)
+    : parts_(parts), shard_(shard), walker_({parts_.clock, parts_.timers, parts_.store}, [this] {
+        walker_.read_ahead(next_pages().ranges, [this] { step(); });
+      }) {}
 
 void BucketSweep::set_epoch(std::shared_ptr<const Epoch> epoch) {
   epoch_ = std::move(epoch);
@@ -61,14 +62,40 @@ BucketSweep::Progress BucketSweep::stored_progress() const {
   return reader.finished() && out.phase <= Phase::done ? out : Progress{};
 }
 
-Wanted BucketSweep::next_page() const {
-  // The entries of indexes lie behind all hints and notes.
-  const bool reads_hints = progress_.phase == Phase::hints;
-  return {.space = reads_hints ? Space::hints : Space::records,
-          .key = progress_.next_key,
-          .to = reads_hints ? Bytes(feed::notes_end) : Bytes(),
-          .records = limits::batch_writes,
-          .detail = reads_hints ? Detail::key : Detail::outline};
+BucketSlices::Chosen BucketSweep::deleted() const {
+  return [this](BucketId bucket) { return epoch_->was_deleted(bucket); };
+}
+
+BucketSweep::Pages BucketSweep::next_pages() const {
+  if (progress_.phase == Phase::hints) {
+    // The entries of indexes lie behind all hints and notes.
+    return {.ranges = {{.space = Space::hints,
+                        .key = progress_.next_key,
+                        .to = Bytes(feed::notes_end),
+                        .records = limits::batch_writes,
+                        .detail = Detail::key}},
+            .next_key = {}};
+  }
+  const std::uint32_t partitions = epoch_->partitions();
+  Pages out{.ranges = {}, .next_key = progress_.next_key};
+  Bytes token = out.next_key;
+  token.resize(sizeof(Token));
+  for (PartitionId at = partition_of_key(token, partitions); at.value < partitions; ++at.value) {
+    KeyRange range = range_of(at, partitions);
+    range.from = std::max(range.from, out.next_key);
+    for (auto& [keys, share] : parts_.writer.slices().buckets().stretches(at, range, deleted())) {
+      out.next_key = keys.to;
+      out.ranges.push_back({.key = std::move(keys.from),
+                            .to = std::move(keys.to),
+                            .records = sweep_records,
+                            .detail = Detail::outline});
+      const PartitionTree* tree = parts_.store.tree(at);
+      const auto records = share * static_cast<double>(tree == nullptr ? 0 : tree->root().records);
+      if (out.ranges.size() == sweep_ranges || records >= sweep_records) return out;
+    }
+  }
+  out.next_key.clear();
+  return out;
 }
 
 void BucketSweep::wake_after(Duration pause) {
@@ -77,9 +104,9 @@ void BucketSweep::wake_after(Duration pause) {
 
 void BucketSweep::step() {
   if (progress_.phase == Phase::done) return;
-  if (parts_.store.backlog() >= Backlog::clients_wait) return wake_after(sweep_yield_pause);
-  if (!erase_batch()) return wake_after(limits::full_retry);
-  wake_after(should_yield_() ? sweep_yield_pause : limits::copy_tend_pause);
+  if (parts_.store.backlog() >= Backlog::clients_wait)
+    return wake_after(limits::background_pause_most);
+  wake_after(erase_batch() ? Duration::zero() : Duration(limits::full_retry));
 }
 
 /// Erases the next batch of keys of deleted buckets. Returns false if the batch must be retried
@@ -87,19 +114,28 @@ void BucketSweep::step() {
 bool BucketSweep::erase_batch() {
   std::vector<Write> writes;
   std::vector<Bytes> hints;
-  const auto next_key = walk_page(parts_.store, next_page(), [&](BytesView key, BytesView value) {
+  std::size_t visited = 0;
+  const auto visit = [&](BytesView key, BytesView value) {
+    ++visited;
     if (progress_.phase == Phase::records) {
       if (is_of_deleted_bucket(*epoch_, key)) writes.push_back(erasure_of(key, value));
     } else if (const auto hint = transfer::decode_hint_key(key)) {
       if (is_of_deleted_bucket(*epoch_, hint->key)) hints.emplace_back(key);
     }
     return Visit::go_on;
-  });
-  if (!next_key) return false;
+  };
+  Pages pages = next_pages();
+  for (const Wanted& range : pages.ranges) {
+    auto unread = visited < sweep_records ? walk_page(parts_.store, range, visit) : range.key;
+    if (!unread) return false;
+    if (unread->empty()) continue;
+    pages.next_key = *std::move(unread);
+    break;
+  }
   for (const Bytes& hint : hints) {
     if (!parts_.handoff.discard(hint)) return false;
   }
-  Progress next{.deleted = progress_.deleted, .phase = progress_.phase, .next_key = *next_key};
+  Progress next{.deleted = progress_.deleted, .phase = progress_.phase, .next_key = pages.next_key};
   if (next.next_key.empty()) next.phase = next.phase == Phase::hints ? Phase::records : Phase::done;
 
   Bytes state;
@@ -113,6 +149,7 @@ bool BucketSweep::erase_batch() {
   if (!parts_.writer.write(writes)) return false;
   progress_ = std::move(next);
   if (progress_.phase == Phase::done) {
+    parts_.writer.slices().buckets().forget(deleted());
     parts_.log.info("storage", "shard " + std::to_string(shard_.value) +
                                    " has erased the data of all deleted buckets");
   }

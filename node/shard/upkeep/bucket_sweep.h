@@ -1,8 +1,8 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <memory>
+#include <vector>
 
 #include "base/log.h"
 #include "node/shard/copies/record_writer.h"
@@ -13,9 +13,9 @@
 
 namespace coterie {
 
-/// Erases the hints, records and pages of deleted buckets from one shard. It reads all keys of the
-/// shard once, in batches, and resumes after a restart. One pass is enough, because the shard
-/// stores nothing for a bucket once it knows of the deletion. Used by one thread.
+/// Erases the hints, records and pages of deleted buckets from one shard. It reads the slices that
+/// may have them once, in batches, and resumes after a restart. One pass is enough, because the
+/// shard stores nothing for a bucket once it knows of the deletion. Used by one thread.
 class BucketSweep {
  public:
   struct Parts {
@@ -27,7 +27,7 @@ class BucketSweep {
     transfer::Handoff& handoff;
   };
 
-  BucketSweep(const Parts& parts, ShardIndex shard, std::function<bool()> should_yield);
+  BucketSweep(const Parts& parts, ShardIndex shard);
   void set_epoch(std::shared_ptr<const Epoch> epoch);
 
  private:
@@ -41,14 +41,19 @@ class BucketSweep {
   };
 
   [[nodiscard]] Progress stored_progress() const;
-  [[nodiscard]] Wanted next_page() const;
+  /// The ranges of one step.
+  struct Pages {
+    std::vector<Wanted> ranges;
+    Bytes next_key;  // where the next step begins if these are read whole; empty at the end
+  };
+  [[nodiscard]] Pages next_pages() const;
+  [[nodiscard]] BucketSlices::Chosen deleted() const;
   void wake_after(Duration pause);
   void step();
   [[nodiscard]] bool erase_batch();
 
   Parts parts_;
   ShardIndex shard_;
-  std::function<bool()> should_yield_;
   std::shared_ptr<const Epoch> epoch_;
   Progress progress_;
   Walker walker_;

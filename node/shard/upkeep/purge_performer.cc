@@ -54,11 +54,12 @@ void PurgePerformer::list(NodeId owner, PartitionId partition, BytesView from,
                           Done<transfer::PurgeListing> done) {
   const wire::PurgeList message{.scope = scope(partition, {}), .from = from};
   if (owner != parts_.self) return ask(owner, message, std::move(done), listing_of);
+  auto list = [this, partition, from = Bytes(from), done = std::move(done)]() mutable {
+    list_here(partition, from, std::move(done));
+  };
   parts_.parked.when_ranges_at_hand(
       parts_.replicas.purges().wanted(message, parts_.clock.passed()),
-      [this, partition, from = Bytes(from), done = std::move(done)]() mutable {
-        list_here(partition, from, std::move(done));
-      });
+      [this, list = std::move(list)]() mutable { parts_.budget.serve(std::move(list)); });
 }
 
 void PurgePerformer::list_here(PartitionId partition, BytesView from,

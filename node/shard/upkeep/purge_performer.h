@@ -2,6 +2,7 @@
 
 #include <memory>
 
+#include "node/common/background_budget.h"
 #include "node/common/clamped_clock.h"
 #include "node/common/ring_view.h"
 #include "node/peers/peer_calls.h"
@@ -23,6 +24,7 @@ class PurgePerformer final : public transfer::PurgePort {
     DurableGate& gate;
     PeerCalls& calls;
     ParkedFrames& parked;
+    BackgroundBudget& budget;
     /// Starts a new vote of the owners on the register stored at `key`. The vote also removes the
     /// register's expired records.
     std::function<void(PartitionId, BytesView key)> settle;

@@ -153,31 +153,34 @@ ShardRepair::ShardRepair(const Environment& environment, const Options& options,
     : marks_(environment.marks),
       repaired_(environment.repaired),
       held_(environment.held),
-      copies_(environment.held, environment.copies, environment.store, environment.settle),
+      copies_(environment.held, environment.copies, environment.store, environment.settle,
+              environment.is_streamed),
       others_(environment.clock, environment.calls, environment.held,
-              [this](Instant began) { anti_entropy_.on_answer(began); }),
+              [this, &budget = environment.budget](Instant began) {
+                budget.charge(began);
+                anti_entropy_.on_answer(began);
+              }),
       answers_(environment.store, copies_),
       anti_entropy_(
           {.clock = environment.clock,
-           .timers = environment.timers,
+           .timers = environment.budget,
            .store = environment.store,
            .copies = copies_,
            .others = others_,
-           .should_yield = environment.should_yield,
            .made_equal = [this](PartitionId partition, NodeId other,
                                 Instant began) { on_made_equal(partition, other, began); },
            .marks = [this](Instant now) { return read_marks(now); },
-           .may_lack = environment.may_lack},
+           .may_lack = environment.may_lack,
+           .begin_stream = environment.begin_stream},
           {.self = options.self,
            .schedule = options.anti_entropy,
            .has_run_before = options.has_run_before},
           random),
       scrub_({.clock = environment.clock,
-              .timers = environment.timers,
+              .timers = environment.budget,
               .store = environment.store,
               .copies = copies_,
               .log = environment.log,
-              .should_yield = environment.should_yield,
               .waiting = [this] { return anti_entropy_.damaged_waiting(); }},
              {.shard = options.shard, .schedule = options.scrub, .salt = options.self.low}) {
   copies_.set_clock(environment.clock);
@@ -201,6 +204,7 @@ void ShardRepair::set_view(const std::shared_ptr<const RingView>& view) {
     return peer.liveness == wire::Liveness::alive && peer.meta.unconfirmed_since.has_value() &&
            view->epoch->member(peer.node) != nullptr;
   }));
+  anti_entropy_.set_rate(view->epoch->contents().rates.repair_bytes);
   anti_entropy_.on_view(view->epoch, alive);
   scrub_.on_view();
 }

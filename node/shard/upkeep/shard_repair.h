@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/env/clock.h"
-#include "base/env/timers.h"
+#include "node/common/background_budget.h"
 #include "node/common/clamped_clock.h"
 #include "node/common/ring_view.h"
 #include "node/peers/peer_calls.h"
@@ -24,12 +24,21 @@ namespace coterie {
 class ShardCopies final : public transfer::RepairedCopies {
  public:
   using Settle = std::function<void(PartitionId, BytesView key)>;
-  ShardCopies(HeldCopies& held, LocalCopies& copies, Store& store, Settle settle = {})
-      : held_(held), copies_(copies), store_(store), settle_(std::move(settle)) {}
+  using IsStreamed = std::function<bool(PartitionId)>;
+  ShardCopies(HeldCopies& held, LocalCopies& copies, Store& store, Settle settle = {},
+              IsStreamed is_streamed = {})
+      : held_(held),
+        copies_(copies),
+        store_(store),
+        settle_(std::move(settle)),
+        is_streamed_(std::move(is_streamed)) {}
   void set_clock(const ClampedClock& clock) { clock_ = &clock; }
   void set_partitions(std::uint32_t partitions) { partitions_ = partitions; }
 
   [[nodiscard]] const replica::PartitionCopy* copy(PartitionId partition) const override;
+  [[nodiscard]] bool is_streamed(PartitionId partition) const override {
+    return is_streamed_ && is_streamed_(partition);
+  }
   [[nodiscard]] replica::Horizons* horizons() override { return &held_.horizons(); }
   [[nodiscard]] std::uint64_t agreed_ms() const override;
   [[nodiscard]] std::uint32_t partitions() const override { return partitions_; }
@@ -47,6 +56,7 @@ class ShardCopies final : public transfer::RepairedCopies {
   LocalCopies& copies_;
   Store& store_;
   Settle settle_;
+  IsStreamed is_streamed_;
   const ClampedClock* clock_ = nullptr;
   std::uint32_t partitions_ = 0;
 };
@@ -91,13 +101,14 @@ class ShardRepair {
  public:
   struct Environment {
     const ClampedClock& clock;
-    Timers& timers;
+    BackgroundBudget& budget;
     Store& store;
     HeldCopies& held;
     LocalCopies& copies;
     PeerCalls& calls;
     Log& log;
-    std::function<bool()> should_yield;
+    std::function<void(PartitionId)> begin_stream;  ///< see transfer::Streams::refill()
+    ShardCopies::IsStreamed is_streamed;
     /// Returns the repair marks, which name the copies that are known to be missing writes.
     std::function<std::vector<transfer::NeedsRepair>()> marks;
     /// Called once the two copies named in a repair mark are in sync.

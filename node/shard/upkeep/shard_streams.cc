@@ -18,7 +18,15 @@ bool StreamPerformer::ask(NodeId to, const wire::StreamOpen& message, Duration p
 
 bool StreamPerformer::ask(NodeId to, const wire::StreamBatch& message, Duration patience,
                           Done<wire::StreamBatchReply> done) {
-  return parts_.calls.ask<wire::StreamBatchReply>(to, message, patience, std::move(done));
+  using Reply = wire::StreamBatchReply;
+  // Several batches may arrive in one turn of the loop. Each is stored in a step of its own.
+  auto queue = [this, done = std::move(done)](const Result<Reply>& reply) mutable {
+    if (!reply) return done(reply);
+    parts_.budget.start({}, [frame = wire::encode(*reply, {}), done = std::move(done)]() mutable {
+      done(wire::decode<Reply>(BytesView(frame).substr(wire::header_bytes)));
+    });
+  };
+  return parts_.calls.ask<Reply>(to, message, patience, std::move(queue));
 }
 
 bool StreamPerformer::stays(PartitionId partition) const {
@@ -36,6 +44,11 @@ std::optional<StreamPerformer::Filling> StreamPerformer::filling(PartitionId par
   return Filling{.began_empty = known->began_empty};
 }
 
+bool StreamPerformer::is_lost(PartitionId partition) const {
+  const auto* copy = parts_.held.copy(partition);
+  return copy != nullptr && copy->state() == replica::CopyState::unsure;
+}
+
 Result<void> StreamPerformer::adopt_purges(PartitionId partition, Generation generation,
                                            Generation purged) {
   if (!stays(partition)) return parts_.held.adopt_purges(partition, generation, purged);
@@ -47,7 +60,7 @@ Result<void> StreamPerformer::adopt_purges(PartitionId partition, Generation gen
 
 Result<void> StreamPerformer::keep(PartitionId partition, Generation generation, BytesView key,
                                    BytesView record) {
-  auto kept = parts_.copies.keep(partition, generation, key, record, false);
+  auto kept = parts_.copies.keep_streamed(partition, generation, key, record);
   // `outbid` means that this copy refused a streamed register, because it has promised a higher
   // ballot. Skipping the register could lose updates from before the change of owners. So settle()
   // lets the owners vote on the register again, and then the stream can continue.
@@ -78,6 +91,7 @@ ShardStreams::ShardStreams(const Environment& environment,
     : options_(options),
       hints_(environment.hints),
       held_(environment.held),
+      budget_(environment.budget),
       on_evidence_(environment.on_evidence),
       copies_(environment.held, environment.copies, environment.store, environment.settle),
       performer_({.self = options.self,
@@ -86,18 +100,18 @@ ShardStreams::ShardStreams(const Environment& environment,
                   .repaired = copies_,
                   .gate = environment.gate,
                   .links = environment.links,
-                  .calls = environment.calls}),
+                  .calls = environment.calls,
+                  .budget = environment.budget}),
       source_(options.self, environment.store, copies_,
               [this](PartitionId partition) { return held_.fenced(partition); }),
       streams_({.clock = environment.clock,
-                .timers = environment.timers,
+                .timers = environment.budget,
                 .store = environment.store,
                 .port = performer_,
                 .log = environment.log,
-                .should_yield = environment.should_yield,
                 .on_covered = [this](PartitionId partition) { tell(partition); }},
                options, random),
-      hints_alarm_(environment.timers, [this] { watch_hints(); }) {
+      hints_alarm_(environment.budget, [this] { watch_hints(); }) {
   held_.set_fence_handler(
       [this](PartitionId partition, ConfigurationNumber /*fenced*/) { tell(partition); });
 }
@@ -159,6 +173,11 @@ void ShardStreams::tell(PartitionId partition) const {
 transfer::StreamsStatus ShardStreams::status() const {
   auto out = streams_.status();
   out.serving = source_.sessions();
+  const BackgroundBudget::Hold hold = budget_.hold();
+  if (out.bound == transfer::StreamBound::sources && hold != BackgroundBudget::Hold::nothing) {
+    using enum transfer::StreamBound;
+    out.bound = hold == BackgroundBudget::Hold::disk ? disk : clients;
+  }
   return out;
 }
 

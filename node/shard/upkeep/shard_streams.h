@@ -7,7 +7,7 @@
 
 #include "base/env/alarm.h"
 #include "base/env/clock.h"
-#include "base/env/timers.h"
+#include "node/common/background_budget.h"
 #include "node/common/ring_view.h"
 #include "node/common/shard_evidence.h"
 #include "node/peers/peer_calls.h"
@@ -34,6 +34,7 @@ class StreamPerformer final : public transfer::StreamPort {
     DurableGate& gate;
     const PeerLinks& links;
     PeerCalls& calls;
+    BackgroundBudget& budget;
   };
 
   explicit StreamPerformer(const Parts& parts) : parts_(parts) {}
@@ -45,6 +46,7 @@ class StreamPerformer final : public transfer::StreamPort {
   bool ask(NodeId to, const wire::StreamBatch& message, Duration patience,
            Done<wire::StreamBatchReply> done) override;
   [[nodiscard]] std::optional<Filling> filling(PartitionId partition) const override;
+  [[nodiscard]] bool is_lost(PartitionId partition) const override;
   [[nodiscard]] Result<void> adopt_purges(PartitionId partition, Generation generation,
                                           Generation purged) override;
   [[nodiscard]] Result<void> keep(PartitionId partition, Generation generation, BytesView key,
@@ -71,7 +73,7 @@ class ShardStreams {
   using OnEvidence = std::function<void(ShardEvidence)>;
   struct Environment {
     const Clock& clock;
-    Timers& timers;
+    BackgroundBudget& budget;
     Store& store;
     HeldCopies& held;
     LocalCopies& copies;
@@ -80,7 +82,6 @@ class ShardStreams {
     PeerCalls& calls;
     Log& log;
     const transfer::RecordHints& hints;
-    std::function<bool()> should_yield;
     OnEvidence on_evidence;
     ShardCopies::Settle settle;
   };
@@ -106,6 +107,7 @@ class ShardStreams {
   transfer::Streams::Options options_;
   const transfer::RecordHints& hints_;
   HeldCopies& held_;
+  const BackgroundBudget& budget_;
   OnEvidence on_evidence_;
   ShardCopies copies_;
   StreamPerformer performer_;

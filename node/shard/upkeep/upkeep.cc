@@ -12,7 +12,7 @@ transfer::Handoff::Options handoff_of(NodeId self, transfer::Handoff::Options op
 
 BucketSweep::Parts sweep_parts(const Upkeep::Parts& parts, transfer::Handoff& handoff) {
   return {.clock = parts.clock,
-          .timers = parts.timers,
+          .timers = parts.budget,
           .store = parts.store,
           .writer = parts.replicas.held().writer(),
           .log = parts.log,
@@ -46,11 +46,9 @@ sizes::Surveys::Parts survey_parts(const Upkeep::Parts& parts, NodeId self, Shar
 Upkeep::Upkeep(const Parts& parts, NodeId self, ShardIndex shard, std::uint16_t shards,
                const Options& options, Random random)
     : self_(self),
-      clock_(parts.clock),
-      store_(parts.store),
-      admission_(parts.admission),
       schedule_(parts.replicas.held().writer().purge_schedule()),
-      handoff_performer_({clock_, parts.replicas.copies(), parts.links, parts.calls, admission_}),
+      handoff_performer_(
+          {parts.clock, parts.replicas.copies(), parts.links, parts.calls, parts.admission}),
       handoff_({.clock = parts.clock,
                 .timers = parts.timers,
                 .store = parts.store,
@@ -65,16 +63,19 @@ Upkeep::Upkeep(const Parts& parts, NodeId self, ShardIndex shard, std::uint16_t 
                         .gate = parts.gate,
                         .calls = parts.calls,
                         .parked = parts.parked,
+                        .budget = parts.budget,
                         .settle = parts.settle}),
-      purge_(parts.timers, purge_performer_, purge_options(options.purge, self, shard, shards)),
+      purge_(parts.budget.freeing(), purge_performer_,
+             purge_options(options.purge, self, shard, shards)),
       repair_({.clock = parts.clock,
-               .timers = parts.timers,
+               .budget = parts.budget,
                .store = parts.store,
                .held = parts.replicas.held(),
                .copies = parts.replicas.copies(),
                .calls = parts.calls,
                .log = parts.log,
-               .should_yield = [this] { return should_yield(); },
+               .begin_stream = [this](PartitionId copy) { streams_.streams().refill(copy); },
+               .is_streamed = [this](PartitionId copy) { return streams_.streams().refills(copy); },
                .marks = [this] { return handoff_.needs_repair(); },
                .repaired = [this](const transfer::NeedsRepair& mark) { handoff_.repaired(mark); },
                .may_lack = [this](PartitionId copy, NodeId owner) { handoff_.mark(copy, owner); },
@@ -86,7 +87,7 @@ Upkeep::Upkeep(const Parts& parts, NodeId self, ShardIndex shard, std::uint16_t 
                .has_run_before = options.has_run_before},
               random.fork()),
       streams_({.clock = parts.clock,
-                .timers = parts.timers,
+                .budget = parts.budget,
                 .store = parts.store,
                 .held = parts.replicas.held(),
                 .copies = parts.replicas.copies(),
@@ -95,7 +96,6 @@ Upkeep::Upkeep(const Parts& parts, NodeId self, ShardIndex shard, std::uint16_t 
                 .calls = parts.calls,
                 .log = parts.log,
                 .hints = parts.replicas.hints(),
-                .should_yield = [this] { return should_yield(); },
                 .on_evidence = parts.on_evidence,
                 .settle = parts.settle},
                {.self = self,
@@ -103,9 +103,8 @@ Upkeep::Upkeep(const Parts& parts, NodeId self, ShardIndex shard, std::uint16_t 
                 .shards = shards,
                 .bytes_a_second = options.stream_bytes_a_second},
                random.fork()),
-      tender_({parts.clock, parts.timers, parts.store}, parts.replicas.held(),
-              [this] { return should_yield(); }),
-      sweep_(sweep_parts(parts, handoff_), shard, [this] { return should_yield(); }),
+      tender_({parts.clock, parts.budget.freeing(), parts.store}, parts.replicas.held()),
+      sweep_(sweep_parts(parts, handoff_), shard),
       sizes_(survey_parts(parts, self, shard, shards)) {
   schedule_.set_on_urgent([this](PartitionId partition) { purge_.hurry(partition); });
 }
@@ -126,12 +125,8 @@ void Upkeep::set_view(const std::shared_ptr<const RingView>& view) {
 }
 
 void Upkeep::set_view_of_senders() {
-  repair_.set_view(view_);
   streams_.set_view(view_);
-}
-
-bool Upkeep::should_yield() const {
-  return admission_.is_under_pressure(clock_.now()) || store_.backlog() != Backlog::none;
+  repair_.set_view(view_);
 }
 
 /// Marks the new copy for a comparison with all other owners, because one of them may lack writes.

@@ -7,6 +7,7 @@
 #include "base/env/timers.h"
 #include "base/log.h"
 #include "base/random.h"
+#include "node/common/background_budget.h"
 #include "node/common/clamped_clock.h"
 #include "node/common/ring_view.h"
 #include "node/shard/copies/copy_tender.h"
@@ -30,6 +31,7 @@ class Upkeep {
   struct Parts {
     const ClampedClock& clock;
     Timers& timers;
+    BackgroundBudget& budget;
     Store& store;
     Log& log;
     LocalReplicas& replicas;
@@ -86,14 +88,9 @@ class Upkeep {
   [[nodiscard]] const sizes::BucketSizes& sizes() const { return sizes_; }
   [[nodiscard]] ShardStreams& streams() { return streams_; }
   [[nodiscard]] const ShardStreams& streams() const { return streams_; }
-  /// Returns true if background work should pause, because clients or the disk are waiting.
-  [[nodiscard]] bool should_yield() const;
 
  private:
   NodeId self_;
-  const Clock& clock_;
-  Store& store_;
-  const service::Admission& admission_;
   PurgeSchedule& schedule_;
   std::shared_ptr<const RingView> view_;
   HandoffPerformer handoff_performer_;

@@ -8,7 +8,6 @@
 #include "base/limits.h"
 #include "base/session/limits.h"
 #include "node/replica/catch_up.h"
-#include "node/transfer/yielding.h"
 #include "ring/sites.h"
 #include "ring/transition/entries.h"
 
@@ -20,6 +19,9 @@ using namespace std::chrono_literals;
 
 constexpr std::size_t steps_a_turn = 16;
 constexpr Duration refill_pause = 1s;
+constexpr Duration streamed_refill_pause = 200ms;
+/// News of damage and of marks often comes in bursts, which one step can handle together.
+constexpr Duration news_pause = 50ms;
 constexpr std::uint64_t cpu_burst_ns = 5'000'000;
 constexpr std::uint64_t ns_a_percent = 10'000'000;  // one percent of a second, in nanoseconds
 /// The number of times that a copy which may be missing data is compared with each owner.
@@ -51,8 +53,7 @@ AntiEntropy::AntiEntropy(const Environment& environment, const Options& options,
     : env_(environment),
       options_(options),
       random_(random),
-      bytes_(std::max<std::uint64_t>(1, options.schedule.bytes_a_second),
-             std::max<std::uint64_t>(1, options.schedule.bytes_a_second / burst_part)),
+      bytes_(options.schedule.bytes_a_second),
       cpu_(std::max<std::uint64_t>(1, options.schedule.cpu_percent * ns_a_percent), cpu_burst_ns),
       damaged_({.copies = env_.copies,
                 .others = env_.others,
@@ -190,14 +191,14 @@ void AntiEntropy::on_damaged(PartitionId partition, BytesView key) {
   } else {
     damaged_.add(partition, key);
   }
-  alarm_.set(now + yield_pause);
+  alarm_.set(now + news_pause);
 }
 
 void AntiEntropy::look_at_marks() {
   if (!options_.schedule.enabled || !env_.marks) return;
   const Instant now = env_.clock.now();
   const Instant due = schedule_.note_new_marks(now);
-  if (!schedule_.is_paused()) alarm_.set(std::max(due, now + yield_pause));
+  if (!schedule_.is_paused()) alarm_.set(std::max(due, now + news_pause));
 }
 
 void AntiEntropy::resume() {
@@ -205,10 +206,15 @@ void AntiEntropy::resume() {
   pump();
 }
 
+void AntiEntropy::set_rate(std::uint64_t bytes_a_second) {
+  const Throttle wanted(bytes_a_second != 0 ? bytes_a_second : options_.schedule.bytes_a_second);
+  if (wanted.bytes_a_second() != bytes_.bytes_a_second()) bytes_ = wanted;
+}
+
 void AntiEntropy::on_answer(Instant began) {
   const Instant now = env_.clock.now();
   cpu_.take(now, static_cast<std::uint64_t>((now - began).count()));
-  pump();
+  alarm_.set(now);
 }
 
 void AntiEntropy::pump() {
@@ -248,11 +254,6 @@ void AntiEntropy::count_bytes(Instant now) {
 }
 
 std::optional<Instant> AntiEntropy::held_until(Instant now) {
-  if (env_.should_yield && env_.should_yield()) {
-    if (!yielding_since_) yielding_since_ = now;
-    if (now - *yielding_since_ < yields_most) return now + yield_pause;
-  }
-  yielding_since_.reset();
   const Instant ready = std::max(bytes_.ready(now), cpu_.ready(now));
   return ready > now ? std::optional(ready) : std::nullopt;
 }
@@ -303,10 +304,16 @@ void AntiEntropy::add_refills(Instant now) {
   refill_due_ = now + refill_pause;
   for (const NodeId node : schedule_.live_peers()) {
     Job job{.reason = RepairReason::refilling, .other = node, .bucket = {}};
-    for (const auto& [partition, refill] : refills_) {
+    for (auto& [partition, refill] : refills_) {
       // The store would refuse the records.
       if (env_.store.is_dropping(partition)) continue;
       const auto owners = other_owners(partition);
+      const bool may_stream = env_.begin_stream && std::ranges::count(owners, node) != 0;
+      if (may_stream && !std::exchange(refill.has_tried_stream, true)) env_.begin_stream(partition);
+      if (env_.copies.is_streamed(partition)) {
+        refill_due_ = now + streamed_refill_pause;
+        continue;
+      }
       const auto passes = refill.passes.find(node);
       const bool is_done = passes != refill.passes.end() && passes->second >= passes_of_a_refill;
       if (!is_done && std::ranges::find(owners, node) != owners.end()) {
@@ -329,6 +336,9 @@ replica::Horizons::Round AntiEntropy::begin_horizon_round(const Job& job) {
 
 void AntiEntropy::start_round(Job job, Instant now) {
   const bool is_refill = job.reason == RepairReason::refilling;
+  // A comparison would fetch the records of a running stream once more, and one by one.
+  const auto is_streamed = [this](PartitionId copy) { return env_.copies.is_streamed(copy); };
+  const bool is_partial = !is_command(job) && std::erase_if(job.partitions, is_streamed) > 0;
   Duration pause = is_refill ? Duration::zero() : options_.schedule.pause;
   if (job.reason == RepairReason::sessions)
     pause = std::min<Duration>(pause, limits::horizon_key_pause);
@@ -347,6 +357,7 @@ void AntiEntropy::start_round(Job job, Instant now) {
                            .began_wall = env_.clock.wall_now(),
                            .epoch = epoch_,
                            .horizon = horizon});
+  running_->has_failed = is_partial;
   running_->round = std::make_unique<RepairRound>(
       Comparison::Environment{.store = env_.store, .copies = env_.copies, .others = env_.others},
       running_->job.other, running_->job.partitions, options,

@@ -35,8 +35,8 @@ namespace coterie::transfer {
 /// checksum, are repaired from the other owners even if periodic comparisons are disabled.
 ///
 /// A comparison with one other owner is called a round. One round runs at a time, with only a few
-/// requests in flight. Its network traffic and CPU time are throttled, and it pauses while client
-/// requests are waiting. Used only on the shard's event loop.
+/// requests in flight. Its network traffic and CPU time are throttled. Used only on the shard's
+/// event loop.
 class AntiEntropy {
  public:
   struct Environment {
@@ -45,8 +45,6 @@ class AntiEntropy {
     Store& store;
     RepairedCopies& copies;
     OtherOwners& others;
-    /// Returns true if clients are waiting. Anti-entropy then pauses.
-    std::function<bool()> should_yield;
     /// Called when two copies have been compared and made equal. The comparison began at `began`.
     std::function<void(PartitionId, NodeId other, Instant began)> made_equal;
     /// Returns the owners that are known to lack writes at the time `now`. May be left unset, which
@@ -56,6 +54,9 @@ class AntiEntropy {
     /// example, if repairing owner A's marked copy brings this node new writes, owner B may lack
     /// them too, so this is called for B.
     std::function<void(PartitionId, NodeId other)> may_lack;
+    /// Lets a stream bring most records of a copy that has lost its data. It may be left unset. See
+    /// RepairedCopies::is_streamed().
+    std::function<void(PartitionId)> begin_stream = {};
   };
   struct Options {
     NodeId self;
@@ -104,6 +105,8 @@ class AntiEntropy {
   /// still run, and copies that may lack data are still repaired.
   void pause() { schedule_.set_paused(true); }
   void resume();
+  /// Replaces the setting AntiEntropyOptions::bytes_a_second. 0 returns to it.
+  void set_rate(std::uint64_t bytes_a_second);
 
   /// Returns the number of records with a bad checksum that are not repaired yet.
   [[nodiscard]] std::size_t damaged_waiting() const { return damaged_.size(); }
@@ -127,6 +130,7 @@ class AntiEntropy {
     std::unique_ptr<RepairRound> round;
   };
   struct Refill {
+    bool has_tried_stream = false;
     // How many comparisons with each other owner have completed. Refilling from an owner takes two,
     // because a hash collision could hide a difference in the first. A comparison that finds the
     // copies equal counts as two.
@@ -182,7 +186,6 @@ class AntiEntropy {
   // Limits the CPU time of anti-entropy. This throttle counts nanoseconds of work instead of bytes.
   Throttle cpu_;
   std::uint64_t bytes_seen_ = 0;
-  std::optional<Instant> yielding_since_;
   std::shared_ptr<const Epoch> epoch_;
   std::map<PartitionId, Refill> refills_;
   Instant refill_due_;

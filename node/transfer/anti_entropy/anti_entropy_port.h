@@ -31,6 +31,8 @@ class RepairedCopies {
             .configuration = own->configuration(),
             .generation = own->generation()};
   }
+  /// Returns true while a stream refills the copy. No comparison of it begins meanwhile.
+  [[nodiscard]] virtual bool is_streamed(PartitionId /*partition*/) const { return false; }
   /// Returns null if the copies serve no sessions.
   [[nodiscard]] virtual replica::Horizons* horizons() { return nullptr; }
   /// Returns the time with which this shard stamps the floors of sessions, or 0 if it stamps none.

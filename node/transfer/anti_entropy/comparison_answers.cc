@@ -96,7 +96,7 @@ Result<Bytes> ComparisonAnswers::answer(const wire::TreeRoots& message, const wi
   for (std::size_t i = 0; i < message.roots.size(); ++i) {
     const auto& root = message.roots[i];
     const auto copy = copy_of({.partition = root.partition, .configuration = root.configuration});
-    if (!copy) {
+    if (!copy || copies_.is_streamed(root.partition)) {
       reply.states.push_back(wire::TreeState::refused);
       continue;
     }

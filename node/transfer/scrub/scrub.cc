@@ -7,7 +7,6 @@
 #include "base/codec.h"
 #include "base/hash.h"
 #include "base/limits.h"
-#include "node/transfer/yielding.h"
 #include "storage/records/key.h"
 #include "storage/records/record.h"
 
@@ -18,6 +17,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Duration sync_pause = 20ms;
+constexpr Duration busy_disk_pause = 50ms;
 
 bool is_clean(const ScrubFindings& found) {
   return found.damaged == 0 && found.leaves_wrong == 0 && found.unreadable == 0;
@@ -44,7 +44,7 @@ Scrub::Scrub(const Environment& environment, const Options& options)
       rate_(options.schedule.bytes_a_second),
       throttle_(std::max<std::uint64_t>(1, rate_), rate_ / burst_part),
       walker_(
-          {env_.clock, env_.timers, env_.store}, [this] { run(); }, yield_pause) {}
+          {env_.clock, env_.timers, env_.store}, [this] { run(); }, busy_disk_pause) {}
 
 void Scrub::fit_rate_to_data() {
   const auto seconds = static_cast<std::uint64_t>(options_.schedule.longest.count());
@@ -176,11 +176,6 @@ void Scrub::run() {
     return walker_.wake_by(
         state_.has_waiting ? std::min<Instant>(due_, now + limits::scrub_saved_every) : due_);
   }
-  if (env_.should_yield && env_.should_yield()) {
-    if (!yielding_since_) yielding_since_ = now;
-    if (now - *yielding_since_ < yields_most) return walker_.wake_by(now + yield_pause);
-  }
-  yielding_since_.reset();
   if (const Instant ready = throttle_.ready(now); ready > now) return walker_.wake_by(ready);
   if (is_careful_ && env_.store.synced() < saved_position_) {
     env_.store.request_sync();

@@ -35,8 +35,6 @@ class Scrub {
     Store& store;
     RepairedCopies& copies;
     Log& log;
-    /// Returns true if the scrub should pause because client requests are waiting.
-    std::function<bool()> should_yield;
     /// Returns how many damaged records are not repaired yet.
     std::function<std::size_t()> waiting;
     std::function<void()> on_begin = {};
@@ -127,7 +125,6 @@ class Scrub {
   Instant went_on_at_;
   Instant saved_at_;
   Instant due_ = Instant::max();
-  std::optional<Instant> yielding_since_;
   bool has_begun_ = false;
   /// True if the previous process died or stopped during this scrub, perhaps because of an
   /// unreadable disk page. The scrub then syncs its position after each partition, so that another

@@ -1,11 +1,13 @@
 #include "node/transfer/stream/stream.h"
 
 #include <algorithm>
+#include <array>
 #include <span>
 #include <utility>
 
 #include "base/backoff.h"
-#include "node/transfer/yielding.h"
+#include "node/transfer/stream/known_leaves.h"
+#include "ring/sites.h"
 #include "ring/transition/entries.h"
 #include "ring/transition/sources.h"
 #include "storage/records/key.h"
@@ -15,27 +17,16 @@ namespace {
 
 using namespace std::chrono_literals;
 
-Throttle throttle_of(std::uint64_t bytes_a_second) {
-  const auto rate = std::max<std::uint64_t>(1, bytes_a_second);
-  return {rate, std::max<std::uint64_t>(1, rate / burst_part)};
-}
-
+constexpr Duration checkpoint_poll = 20ms;
+/// A refill gives up after so many local errors in a row.
+constexpr unsigned refill_holds = 50;
 constexpr Backoff stream_backoff{limits::stream_back_off_least, limits::stream_back_off_most};
 
 }  // namespace
 
 Streams::Streams(const Environment& environment, const Options& options, Random random)
-    : env_(environment),
-      options_(options),
-      random_(random),
-      throttle_(throttle_of(options.bytes_a_second)) {
+    : env_(environment), options_(options), random_(random), throttle_(options.bytes_a_second) {
   load();
-}
-
-void Streams::set_rate(std::uint64_t bytes_a_second) {
-  options_.bytes_a_second = bytes_a_second;
-  throttle_ = throttle_of(bytes_a_second);
-  run();
 }
 
 /// Loads the progress that earlier runs stored. If the progress for a source cannot be read, its
@@ -57,6 +48,9 @@ void Streams::load() {
 
 void Streams::on_view(std::shared_ptr<const Epoch> epoch) {
   epoch_ = std::move(epoch);
+  const std::uint64_t set_rate = epoch_->contents().rates.stream_bytes;
+  const Throttle throttle(set_rate != 0 ? set_rate / options_.shards : options_.bytes_a_second);
+  if (throttle.bytes_a_second() != throttle_.bytes_a_second()) throttle_ = throttle;
   std::map<PartitionId, const Change*> wanted;
   for (const Change& change : epoch_->changes()) {
     if (change.stage != Stage::open) continue;
@@ -69,8 +63,8 @@ void Streams::on_view(std::shared_ptr<const Epoch> epoch) {
   }
   std::vector<PartitionId> ended;
   for (const auto& [partition, incoming] : incoming_) {
-    const bool goes_on =
-        wanted.contains(partition) && epoch_->configuration(partition) == incoming.opened;
+    const bool goes_on = (wanted.contains(partition) || incoming.is_refill()) &&
+                         epoch_->configuration(partition) == incoming.opened;
     if (!goes_on) ended.push_back(partition);
   }
   for (const auto partition : ended) end(partition);
@@ -122,17 +116,37 @@ void Streams::add(PartitionId partition, const Change& change) {
   if (has_covered) report(partition, incoming);
 }
 
+void Streams::refill(PartitionId partition) {
+  if (epoch_ == nullptr || epoch_->stage(partition) != Stage::stable) return;
+  if (incoming_.contains(partition) || !env_.port.is_lost(partition)) return;
+  std::vector<NodeId> owners(epoch_->owners(partition).begin(), epoch_->owners(partition).end());
+  std::erase(owners, options_.self);
+  const auto is_far = [this](NodeId node) { return are_apart(*epoch_, options_.self, node); };
+  if (!std::ranges::all_of(owners, is_far)) std::erase_if(owners, is_far);
+  Incoming& incoming = incoming_[partition];
+  incoming.opened = epoch_->configuration(partition);
+  for (const NodeId owner : owners) incoming.sources[owner];
+  alarm_.set(env_.clock.now());
+}
+
+bool Streams::refills(PartitionId partition) const {
+  const auto found = incoming_.find(partition);
+  return found != incoming_.end() && found->second.is_refill();
+}
+
 /// Ends the streams of a partition whose change has reached another stage. Answers that arrive
 /// later are ignored.
 void Streams::end(PartitionId partition) {
-  for (const auto& [source, state] : incoming_.at(partition).sources) {
+  unstored_.erase(partition);
+  const auto ended = incoming_.extract(partition);
+  if (ended.mapped().is_refill()) return;
+  for (const auto& [source, state] : ended.mapped().sources) {
     Write write{.space = Space::meta,
                 .key = encode_stream_key({.partition = partition, .source = source})};
     // If the erase fails, the stream's saved progress stays on disk. That is harmless, because it
     // belongs to a configuration that is never used again.
     (void)env_.store.append(std::span(&write, 1));
   }
-  incoming_.erase(partition);
 }
 
 // The following functions send requests to the sources, which are the old owners.
@@ -141,37 +155,79 @@ void Streams::run() {
   if (is_running_ || epoch_ == nullptr || incoming_.empty()) return;
   is_running_ = true;
   const Instant now = env_.clock.now();
-  auto active = static_cast<std::size_t>(
-      std::ranges::count_if(incoming_, [](const Entry& entry) { return entry.second.asked != 0; }));
-  const auto held = held_until(now);
-  for (auto& [partition, incoming] : incoming_) {
-    if (held || active >= options_.window) break;
-    if (incoming.asked == 0 && further(partition, incoming, now)) ++active;
-  }
+  report_stored(now, ask_sources(now));
+  std::erase_if(incoming_, [](const Entry& entry) {
+    return entry.second.is_refill() && entry.second.is_filled;
+  });
+  if (incoming_.empty()) pace_.rest();
   is_running_ = false;
-  if (active > 0) pace_.wait(now);
-  if (held) return alarm_.set(*held);
-  Instant next = Instant::max();
-  for (const auto& [partition, incoming] : incoming_) {
-    if (incoming.asked != 0 || incoming.is_paused || incoming.is_filled) continue;
-    const Instant due = due_of(incoming);
-    if (due > now) next = std::min(next, due);
-  }
-  if (next != Instant::max()) alarm_.set(next);
 }
 
-std::optional<Instant> Streams::held_until(Instant now) {
-  if (env_.should_yield && env_.should_yield()) {
-    if (!yielding_since_) yielding_since_ = now;
-    if (now - *yielding_since_ < yields_most) return now + yield_pause;
-  }
-  yielding_since_.reset();
+bool Streams::ask_sources(Instant now) {
+  auto active = static_cast<std::size_t>(
+      std::ranges::count_if(incoming_, [](const Entry& entry) { return entry.second.asked != 0; }));
   const Instant ready = throttle_.ready(now);
-  return ready > now ? std::optional(ready) : std::nullopt;
+  for (auto& [partition, incoming] : incoming_) {
+    if (active >= options_.window) break;
+    if (incoming.asked != 0 || incoming.is_paused || incoming.is_filled) continue;
+    if (incoming.has_all && unstored_.contains(partition)) continue;
+    if (ready > now) {
+      throttled_at_ = now;
+      alarm_.set(ready);
+      return true;
+    }
+    if (further(partition, incoming, now)) {
+      ++active;
+    } else if (const Instant due = due_of(incoming); due > now && due != Instant::max()) {
+      alarm_.set(due);
+    }
+  }
+  if (active > 0) pace_.wait(now);
+  return active > 0;
+}
+
+/// Running streams fill the overlay by themselves. An early checkpoint would only make small files.
+void Streams::report_stored(Instant now, bool is_streaming) {
+  bool is_due = !is_streaming;
+  for (auto next = unstored_.begin(); next != unstored_.end();) {
+    const auto [partition, since] = *next++;
+    Incoming& incoming = incoming_.at(partition);
+    if (env_.store.checkpointed() >= incoming.stored_at) {
+      report(partition, incoming);
+    } else if (incoming.has_all && now - since >= limits::stream_checkpoint_wait) {
+      is_due = true;
+    }
+  }
+  if (unstored_.empty()) return;
+  if (is_due) env_.store.request_checkpoint();
+  alarm_.set(now + checkpoint_poll);
+}
+
+bool Streams::further_refill(PartitionId partition, Incoming& incoming, Instant now) {
+  if (incoming.holds < refill_holds && env_.port.is_lost(partition)) {
+    if (incoming.session != 0 && ask_batch(partition, incoming)) return true;
+    // The partitions begin with different sources, so that these share the work.
+    for (std::size_t i = 0; i < incoming.sources.size(); ++i) {
+      const auto place = static_cast<std::ptrdiff_t>((partition.value / options_.shards + i) %
+                                                     incoming.sources.size());
+      const auto& [node, source] = *std::next(incoming.sources.begin(), place);
+      if (source.failures >= limits::stream_tries || source.retry_at > now) continue;
+      incoming.current = node;
+      if (open(partition, incoming, node)) return true;
+    }
+    for (auto& [node, source] : incoming.sources) {
+      source.is_removed = source.failures >= limits::stream_tries;
+    }
+    if (due_of(incoming) != Instant::max()) return false;
+  }
+  incoming.has_all = true;
+  report(partition, incoming);
+  return false;
 }
 
 bool Streams::further(PartitionId partition, Incoming& incoming, Instant now) {
-  if (incoming.is_paused || incoming.is_filled || incoming.retry_at > now) return false;
+  if (incoming.retry_at > now) return false;
+  if (incoming.is_refill()) return further_refill(partition, incoming, now);
   if (is_enough(partition, incoming)) {
     report(partition, incoming);
     return false;
@@ -190,7 +246,7 @@ bool Streams::further(PartitionId partition, Incoming& incoming, Instant now) {
     own->second.state.is_covered = true;
     // Save that nothing has to be streamed from this node's own copy. A failed save is harmless,
     // because this code runs again after a restart.
-    (void)save(partition, options_.self, own->second.state);
+    (void)save(partition, incoming, options_.self, own->second.state);
     report(partition, incoming);
     if (is_enough(partition, incoming)) return false;
   }
@@ -198,11 +254,7 @@ bool Streams::further(PartitionId partition, Incoming& incoming, Instant now) {
   // This loop ends, because source_of() skips a source for a while after it has failed.
   while (const auto source = source_of(partition, incoming, now)) {
     incoming.current = *source;
-    if (!env_.port.is_reachable(*source)) {
-      on_failed(incoming, {.code = ErrorCode::unavailable, .message = "it cannot be reached"});
-    } else if (open(partition, incoming, *source)) {
-      return true;
-    }
+    if (open(partition, incoming, *source)) return true;
   }
   return false;
 }
@@ -221,6 +273,7 @@ bool Streams::waits_for_displaced(const Incoming& incoming) {
 
 /// Returns the earliest time at which the next request for the partition may go to a source.
 Instant Streams::due_of(const Incoming& incoming) {
+  if (incoming.has_all) return incoming.is_filled ? Instant::max() : incoming.retry_at;
   Instant due = Instant::max();
   for (const auto& [node, source] : incoming.sources) {
     if (is_useful(source)) due = std::min(due, source.retry_at);
@@ -274,18 +327,29 @@ bool Streams::open(PartitionId partition, Incoming& incoming, NodeId source) {
   const auto done = [this, partition, question = questions_](auto reply) {
     on_opened(partition, question, reply);
   };
-  if (env_.port.ask(source, message, limits::stream_patience, done)) return true;
+  if (env_.port.is_reachable(source) &&
+      env_.port.ask(source, message, limits::stream_patience, done))
+    return true;
   incoming.asked = 0;
   on_failed(incoming, {.code = ErrorCode::unavailable, .message = "it cannot be reached"});
   return false;
 }
 
 bool Streams::ask_batch(PartitionId partition, Incoming& incoming) {
-  const wire::StreamBatch message{
+  wire::StreamBatch message{
       .scope = {.partition = partition, .configuration = incoming.opened, .generation = {}},
       .receiver = options_.self,
       .session = incoming.session,
-      .from = incoming.sources.at(incoming.current).state.cursor};
+      .from = incoming.sources.at(incoming.current).state.cursor,
+      .takes_reach = true};
+  const auto has_sent = [&incoming](const auto& entry) {
+    const StreamState& state = entry.second.state;
+    return entry.first != incoming.current && (state.is_covered || state.records > 0);
+  };
+  const PartitionTree* tree = env_.store.tree(partition);
+  if (tree != nullptr && std::ranges::any_of(incoming.sources, has_sent)) {
+    add_known_leaves(*tree, message);
+  }
   incoming.asked = ++questions_;
   const auto done = [this, partition, question = questions_](auto reply) {
     on_batch(partition, question, reply);
@@ -317,6 +381,12 @@ void Streams::on_opened(PartitionId partition, std::uint64_t question,
     // records from before the last purge.
     const auto adopted = env_.port.adopt_purges(partition, reply->generation, reply->purged);
     if (!adopted) hold_here(*incoming, adopted.error());
+    const PartitionTree* tree = env_.store.tree(partition);
+    const bool lacks_most = reply->records > 2 * (tree == nullptr ? 0 : tree->root().records);
+    if (incoming->is_refill() && !lacks_most) {
+      incoming->has_all = true;
+      report(partition, *incoming);
+    }
   }
   run();
 }
@@ -342,17 +412,18 @@ void Streams::on_batch(PartitionId partition, std::uint64_t question,
   }
   ++counts_.batches;
   auto& source = incoming->sources.at(incoming->current);
-  source.failures = 0;
+  source.failures = incoming->holds = 0;
   incoming->why.clear();
   if (source.state.is_covered) {
     incoming->session = 0;
+    if (incoming->is_refill()) incoming->has_all = true;
     report(partition, *incoming);
   }
   run();
 }
 
-/// Merges the records of a batch into the copy, and then appends the stream's new position to the
-/// log. After an error, some of the records may have been merged. The error `corrupt` means that
+/// Merges the records of a batch into the copy, and then stores the stream's new position.
+/// After an error, some of the records may have been merged. The error `corrupt` means that
 /// the batch is invalid.
 Result<void> Streams::take(PartitionId partition, Incoming& incoming,
                            const wire::StreamBatchReply& reply) {
@@ -361,9 +432,10 @@ Result<void> Streams::take(PartitionId partition, Incoming& incoming,
   const auto is_within = [&](BytesView key) {
     return key >= range.from && key >= state.cursor && (range.to.empty() || key < range.to);
   };
-  const bool is_good = reply.entries.empty() ? reply.reach.empty()
-                                             : is_within(reply.entries.front().key) &&
-                                                   is_within(reply.entries.back().key);
+  const bool is_good =
+      (reply.reach.empty() || (is_within(reply.reach) && reply.reach > state.cursor)) &&
+      (reply.entries.empty() ||
+       (is_within(reply.entries.front().key) && is_within(reply.entries.back().key)));
   if (!is_good) return fail(ErrorCode::corrupt, "it sent records that were not asked for");
   Result<void> kept;
   state.cursor = reply.reach;
@@ -382,17 +454,22 @@ Result<void> Streams::take(PartitionId partition, Incoming& incoming,
     incoming.rate.count(now, bytes);
   }
   state.is_covered = kept && reply.reach.empty();
-  if (auto saved = save(partition, incoming.current, state); !saved) return saved;
+  if (auto saved = save(partition, incoming, incoming.current, state); !saved) return saved;
   incoming.sources.at(incoming.current).state = std::move(state);
   return kept;
 }
 
-Result<void> Streams::save(PartitionId partition, NodeId source, const StreamState& state) {
+Result<void> Streams::save(PartitionId partition, Incoming& incoming, NodeId source,
+                           const StreamState& state) {
+  incoming.stored_at = env_.store.last();
+  if (incoming.is_refill()) return {};
   Write write{.space = Space::meta,
               .key = encode_stream_key({.partition = partition, .source = source}),
-              .value = encode_stream_state(state)};
+              .value = encode_stream_state(state),
+              .is_streamed = true};
   const auto position = env_.store.append(std::span(&write, 1));
   if (!position) return std::unexpected(position.error());
+  incoming.stored_at = *position;
   return {};
 }
 
@@ -402,9 +479,20 @@ Result<void> Streams::save(PartitionId partition, NodeId source, const StreamSta
 /// old owners have been copied, the copy is first marked as complete, and the report waits until
 /// that mark is durable.
 void Streams::report(PartitionId partition, Incoming& incoming) {
-  if (!incoming.is_filled && is_enough(partition, incoming)) {
+  if (!incoming.is_refill()) incoming.has_all = is_enough(partition, incoming);
+  if (env_.store.checkpointed() < incoming.stored_at) {
+    unstored_.try_emplace(partition, env_.clock.now());
+    return;
+  }
+  unstored_.erase(partition);
+  if (incoming.is_refill()) {
+    incoming.is_filled = true;
+    return;
+  }
+  if (!incoming.is_filled && incoming.has_all) {
     if (const auto filled = env_.port.filled(partition); !filled) {
-      return hold_here(incoming, filled.error());
+      hold_here(incoming, filled.error());
+      return alarm_.set(incoming.retry_at);
     }
     incoming.is_filled = true;
     incoming.session = 0;
@@ -443,6 +531,7 @@ void Streams::on_failed(Incoming& incoming, const Error& error) {
 void Streams::hold_here(Incoming& incoming, const Error& error) {
   incoming.why = "this node: " + error.message;
   incoming.is_starting = false;
+  ++incoming.holds;
   incoming.retry_at = env_.clock.now() + limits::stream_back_off_least;
 }
 
@@ -480,6 +569,11 @@ const char* name(StreamStatus::Phase phase) {
   return "";
 }
 
+const char* name(StreamBound bound) {
+  constexpr std::array names = {"rate", "clients", "disk", "sources"};
+  return names.at(std::to_underlying(bound));
+}
+
 StreamStatus Streams::status_of(PartitionId partition, const Incoming& incoming,
                                 const StoreStatus& store) const {
   using enum StreamStatus::Phase;
@@ -503,21 +597,19 @@ StreamStatus Streams::status_of(PartitionId partition, const Incoming& incoming,
     out.left = std::chrono::seconds((*out.bytes_total - out.bytes) / rate.bytes);
   }
   const bool is_idle = incoming.asked == 0 && incoming.session == 0;
-  if (incoming.is_filled) {
+  const bool awaits_checkpoint = incoming.has_all && unstored_.contains(partition);
+  if (incoming.is_filled || (awaits_checkpoint && store.state == StoreState::healthy)) {
     out.phase = covered;
     out.left = std::chrono::seconds(0);
   } else if (incoming.is_paused) {
     out.phase = paused;
     out.why = "the change is paused; resume it";
-  } else if (!incoming.why.empty()) {
+  } else if (!incoming.why.empty() || awaits_checkpoint) {
     out.phase = held;
     // If the local store has a problem, such as a full disk, report that instead of the stream's
     // last error.
     out.why = store.state == StoreState::healthy ? incoming.why : "this node: " + store.reason;
     out.is_starting = store.state == StoreState::healthy && incoming.is_starting;
-  } else if (yielding_since_) {
-    out.phase = held;
-    out.why = "the stream waits, because requests of clients go first";
   } else {
     out.phase = is_idle ? queued : streaming;
   }
@@ -526,12 +618,16 @@ StreamStatus Streams::status_of(PartitionId partition, const Incoming& incoming,
 
 StreamsStatus Streams::status() const {
   StreamsStatus out = counts_;
-  out.bytes_a_second_most = options_.bytes_a_second;
+  out.bytes_a_second_most = throttle_.bytes_a_second();
   out.bytes_a_second_measured = pace_.bytes_a_second();
   const auto store = env_.store.status();
+  const Instant now = env_.clock.now();
   for (const auto& [partition, incoming] : incoming_) {
-    out.streams.push_back(status_of(partition, incoming, store));
+    if (incoming.asked != 0) out.bound = StreamBound::sources;
+    if (!incoming.is_refill()) out.streams.push_back(status_of(partition, incoming, store));
   }
+  const bool is_throttled = alarm_.is_running() && throttle_.ready(now) > now;
+  if (is_throttled || throttled_at_ > now - 1s) out.bound = StreamBound::rate;
   return out;
 }
 

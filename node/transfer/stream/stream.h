@@ -33,13 +33,15 @@ namespace coterie::transfer {
 /// owner is gone or may lack data, several other owners act as sources instead. They must include a
 /// member of every write quorum (ring/transition/sources.h).
 ///
-/// Records arrive in batches, sorted by key, and are merged into the local copy. A cursor tracks
-/// the stream's progress. It is written to the log after the records, so that the stream can resume
-/// after either side restarts. Each time a stream is opened, it gets a new session id, and replies
-/// with an earlier id are ignored.
+/// A further source sends only the leaves of its Merkle tree that differ.
 ///
-/// A few streams run at a time. They are rate-limited, and they pause while client requests are
-/// waiting. Used only on the shard's thread.
+/// Records arrive in batches, sorted by key, and are merged into the local copy. New records pass
+/// no log (Write::is_streamed), and neither does the cursor that tracks the stream's progress. So
+/// after a crash, a stream resumes where the last checkpoint has left it. A stream counts as
+/// complete only after a checkpoint. Each time a stream is opened, it gets a new session id, and
+/// replies with an earlier id are ignored.
+///
+/// A few streams run at a time, within a rate limit. Used only on the shard's thread.
 class Streams {
  public:
   struct Environment {
@@ -48,8 +50,6 @@ class Streams {
     Store& store;
     StreamPort& port;
     Log& log;
-    /// Returns true while client requests are waiting, which makes the streams pause.
-    std::function<bool()> should_yield;
     /// Called each time the partition's stream from one source is complete and durably stored on
     /// this node.
     std::function<void(PartitionId)> on_covered;
@@ -68,7 +68,11 @@ class Streams {
   /// when the ring has changed, or when nodes have died or come back. Give the new epoch to the
   /// shard's copies first.
   void on_view(std::shared_ptr<const Epoch> epoch);
-  void set_rate(std::uint64_t bytes_a_second);
+  /// Fetches the records of a copy that has lost most of its data, from one other owner. Afterwards
+  /// the copy still needs its comparisons with the other owners, but they find little. The stream
+  /// gives up if it cannot go on.
+  void refill(PartitionId partition);
+  [[nodiscard]] bool refills(PartitionId partition) const;
 
   /// Returns the old owners from which streaming is complete, sorted by id. This node has durably
   /// stored everything that their copies held when they stored the fence for the change.
@@ -88,12 +92,15 @@ class Streams {
     unsigned failures = 0;    // failures since the last successful reply
     Instant retry_at;
   };
-  /// One partition that this node will own.
+  /// One partition that this node will own, or refills.
   struct Incoming {
-    std::uint64_t change = 0;
+    std::uint64_t change = 0;  // 0 for a refill
     ConfigurationNumber opened;
     bool is_paused = false;
-    bool is_filled = false;  // whether the copy is complete
+    bool has_all = false;    // whether all records have arrived
+    bool is_filled = false;  // whether they are stored, too
+    LogPosition stored_at;   // of the last write; a checkpoint makes it durable
+    unsigned holds = 0;      // local errors since the last batch
     std::map<NodeId, Source> sources;
     // An old owner that gives up the partition, and is asked for its records first. Empty if all
     // old owners stay. See transition::first_source().
@@ -105,6 +112,8 @@ class Streams {
     std::string why;            // the most recent error message
     bool is_starting = false;   // whether that error is usual at the start of a change
     RateMeter rate;
+
+    [[nodiscard]] bool is_refill() const { return change == 0; }
   };
   using Entry = std::map<PartitionId, Incoming>::value_type;
 
@@ -113,7 +122,10 @@ class Streams {
   void end(PartitionId partition);
 
   void run();
-  [[nodiscard]] std::optional<Instant> held_until(Instant now);
+  /// Returns true if a request is now in flight, or the rate limit holds one back.
+  bool ask_sources(Instant now);
+  void report_stored(Instant now, bool is_streaming);
+  bool further_refill(PartitionId partition, Incoming& incoming, Instant now);
   /// Sends the partition's next stream request to a source, if possible. Returns true if a request
   /// is now in flight.
   bool further(PartitionId partition, Incoming& incoming, Instant now);
@@ -140,7 +152,8 @@ class Streams {
   void on_durable(PartitionId partition, NodeId source, ConfigurationNumber opened);
   void on_failed(Incoming& incoming, const Error& error);
   void hold_here(Incoming& incoming, const Error& error);
-  [[nodiscard]] Result<void> save(PartitionId partition, NodeId source, const StreamState& state);
+  [[nodiscard]] Result<void> save(PartitionId partition, Incoming& incoming, NodeId source,
+                                  const StreamState& state);
   [[nodiscard]] StreamStatus status_of(PartitionId partition, const Incoming& incoming,
                                        const StoreStatus& store) const;
 
@@ -155,7 +168,9 @@ class Streams {
   std::map<StreamKey, StreamState> known_;
   std::map<PartitionId, Incoming> incoming_;
   std::uint64_t questions_ = 0;
-  std::optional<Instant> yielding_since_;
+  // The partitions whose report waits for a checkpoint, and since when.
+  std::map<PartitionId, Instant> unstored_;
+  Instant throttled_at_ = Instant::min();
   bool is_running_ = false;
   StreamsStatus counts_;
   Alarm alarm_{env_.clock, env_.timers, [this] { run(); }};

@@ -2,7 +2,7 @@
 
 #include <chrono>
 
-#include "node/transfer/yielding.h"
+#include "base/limits.h"
 
 namespace coterie::transfer {
 namespace {
@@ -10,9 +10,9 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Duration of_late = 2min;
-/// The longest pause that still counts as streaming time when the rate is measured. A stream never
-/// waits this long for client requests, so a longer pause means that no source was available.
-constexpr Duration pause_most = yields_most + 1s;
+/// The longest pause that still counts as streaming time when the rate is measured. A longer pause
+/// means that no source was available.
+constexpr Duration pause_most = limits::stream_patience + 1s;
 
 }  // namespace
 

@@ -42,6 +42,8 @@ class StreamPort {
   /// In a resize, nodes that already own the partition receive streams too. For them, the result is
   /// nullopt while their own copy may lack data.
   [[nodiscard]] virtual std::optional<Filling> filling(PartitionId partition) const = 0;
+  /// Returns true if the local copy has lost its data, and answers no reads.
+  [[nodiscard]] virtual bool is_lost(PartitionId partition) const = 0;
   /// Tells the local copy about the purges that the stream's source has seen. Call this before
   /// storing the source's records. A new owner's copy raises its generation to at least
   /// `generation`, and that of its last purge to at least `purged`. Errors: not_owner, or any error

@@ -62,21 +62,22 @@ Result<const replica::PartitionCopy*> StreamSource::copy_for(const wire::Replica
                 ErrorReason::stream_too_early);
   }
   const auto receivers = now.is_changing() ? transition::receivers(now) : std::vector<NodeId>{};
-  const bool is_meant = now.stage == Stage::open &&
-                        std::ranges::count(now.old_owners, self_) != 0 &&
-                        std::ranges::count(receivers, receiver) != 0;
+  const bool is_refill = now.stage == Stage::stable && epoch_->owns(receiver, scope.partition);
+  const bool is_meant =
+      std::ranges::count(now.old_owners, self_) != 0 &&
+      (is_refill || (now.stage == Stage::open && std::ranges::count(receivers, receiver) != 0));
   if (!is_meant) {
     return fail(ErrorCode::refused,
                 "this node has no data to send to this node in the current change");
   }
-  if (epoch_->change(scope.partition)->is_paused) {
+  if (!is_refill && epoch_->change(scope.partition)->is_paused) {
     return fail(ErrorCode::refused, "the change is paused; resume it");
   }
   const auto* copy = copies_.copy(scope.partition);
   if (copy == nullptr || copy->may_lack_data()) {
     return fail(ErrorCode::unsure, lacking(now));
   }
-  if (!transition::may_serve_stream(fenced_(scope.partition), now.number)) {
+  if (!is_refill && !transition::may_serve_stream(fenced_(scope.partition), now.number)) {
     return fail(ErrorCode::unsure, "this node has not stored its fence for the change yet",
                 ErrorReason::stream_too_early);
   }
@@ -86,8 +87,10 @@ Result<const replica::PartitionCopy*> StreamSource::copy_for(const wire::Replica
 Result<Bytes> StreamSource::open(const wire::StreamOpen& message, const wire::Envelope& to) {
   const auto copy = copy_for(message.scope, message.receiver);
   if (!copy) return std::unexpected(copy.error());
-  sessions_[{message.scope.partition, message.receiver}] = {.id = message.session,
-                                                            .opened = message.scope.configuration};
+  if (epoch_->stage(message.scope.partition) != Stage::stable) {
+    sessions_[{message.scope.partition, message.receiver}] = {
+        .id = message.session, .opened = message.scope.configuration};
+  }
   const auto* tree = store_.tree(message.scope.partition);
   return wire::encode(wire::StreamOpenReply{.generation = (*copy)->generation(),
                                             .purged = (*copy)->purged(),
@@ -95,20 +98,37 @@ Result<Bytes> StreamSource::open(const wire::StreamOpen& message, const wire::En
                       to);
 }
 
+UnknownRanges StreamSource::ranges_for(const wire::StreamBatch& message) const {
+  KeyRange rest = range_of(message.scope.partition, epoch_->partitions());
+  if (message.from > rest.from) rest.from = message.from;
+  return unknown_ranges(store_.tree(message.scope.partition), rest, message);
+}
+
+std::vector<Wanted> StreamSource::wanted_by(const wire::StreamBatch& message) const {
+  std::vector<Wanted> out;
+  if (!copy_for(message.scope, message.receiver)) return out;
+  for (KeyRange& range : ranges_for(message).ranges) {
+    // One more record shows whether another batch follows.
+    out.push_back({.key = std::move(range.from),
+                   .to = std::move(range.to),
+                   .records = limits::stream_batch_records + 1,
+                   .bytes = limits::stream_batch_bytes,
+                   .entries = limits::walk_page_entries});
+  }
+  return out;
+}
+
 Result<Bytes> StreamSource::batch(const wire::StreamBatch& message, const wire::Envelope& to) {
   const auto copy = copy_for(message.scope, message.receiver);
   if (!copy) return std::unexpected(copy.error());
   const auto session = sessions_.find({message.scope.partition, message.receiver});
-  if (session == sessions_.end() || session->second.id != message.session) {
+  const bool is_open = session != sessions_.end() && session->second.id == message.session;
+  if (!is_open && epoch_->stage(message.scope.partition) != Stage::stable) {
     return fail(ErrorCode::refused, "this stream has ended; open a new one");
   }
-  const KeyRange range = range_of(message.scope.partition, epoch_->partitions());
-  struct Held {
-    Bytes key;
-    Bytes record;
-  };
-  std::vector<Held> held;
-  std::size_t bytes = 0;
+  Bytes held;  // the keys and records, one after the other
+  std::vector<std::pair<std::size_t, std::size_t>> sizes;
+  held.reserve(limits::stream_batch_bytes);
   wire::StreamBatchReply reply{
       .entries = {}, .reach = {}, .generation = (*copy)->generation(), .purged = (*copy)->purged()};
   Bytes reach;
@@ -116,27 +136,38 @@ Result<Bytes> StreamSource::batch(const wire::StreamBatch& message, const wire::
   const auto visit = [&](BytesView key, BytesView record) {
     is_damaged = !peek_digest(key, record).has_value();
     const bool is_full =
-        held.size() == limits::stream_batch_records ||
-        (!held.empty() && bytes + key.size() + record.size() > limits::stream_batch_bytes);
+        sizes.size() == limits::stream_batch_records ||
+        (!held.empty() && held.size() + key.size() + record.size() > limits::stream_batch_bytes);
     if (is_full || is_damaged) {
       reach = key;
       return false;
     }
-    bytes += key.size() + record.size();
-    held.push_back({.key = Bytes(key), .record = Bytes(record)});
+    held.append(key).append(record);
+    sizes.emplace_back(key.size(), record.size());
     return true;
   };
-  const BytesView from = std::max<BytesView>(range.from, message.from);
-  if (auto scanned = store_.scan(Space::records, from, range.to, visit); !scanned) {
-    return std::unexpected(scanned.error());
+  UnknownRanges unknown = ranges_for(message);
+  // A receiver of an earlier release takes no batch without records.
+  Wanted part{.entries = message.takes_reach ? limits::walk_page_entries : SIZE_MAX};
+  for (KeyRange& range : unknown.ranges) {
+    part.key = std::move(range.from);
+    part.to = std::move(range.to);
+    auto unread = store_.skim_some(part, visit);
+    if (!unread) return std::unexpected(std::move(unread).error());
+    if (!unread->empty()) reach = *std::move(unread);
+    if (!reach.empty()) break;
   }
+  if (reach.empty()) reach = std::move(unknown.reach);
   // A damaged record cannot be sent, and skipping it would leave the new copy incomplete. So the
   // stream stops here until the record is repaired.
   if (is_damaged) copies_.note_damaged(message.scope.partition, reach);
   if (is_damaged && held.empty()) {
     return fail(ErrorCode::unsure, "a record of this copy is damaged and must be repaired first");
   }
-  for (const auto& one : held) reply.entries.push_back({.key = one.key, .record = one.record});
+  ByteReader reader(held);
+  for (const auto& [key_bytes, record_bytes] : sizes) {
+    reply.entries.push_back({.key = reader.raw(key_bytes), .record = reader.raw(record_bytes)});
+  }
   reply.reach = reach;
   return wire::encode(reply, to);
 }

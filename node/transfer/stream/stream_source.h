@@ -5,11 +5,13 @@
 #include <map>
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/wire/codec.h"
 #include "node/transfer/anti_entropy/anti_entropy_port.h"
+#include "node/transfer/stream/known_leaves.h"
 #include "ring/epoch.h"
 #include "storage/store.h"
 
@@ -30,8 +32,12 @@ namespace coterie::transfer {
 ///   configuration, its coordinator has sent it to the new owners, and W of them hold it. If it
 ///   belongs to an older one, this copy never accepted it from a coordinator, so this copy did not
 ///   count towards W.
-/// - The receiver logs the records before it logs its cursor. So after a crash, it has all records
-///   up to the cursor.
+/// - The receiver stores the records before its cursor. So after a crash, it has all records up to
+///   the cursor.
+/// - The source skips only records that the receiver has (known_leaves.h).
+///
+/// Outside a change, a complete copy is also sent to any other owner that asks. Such a stream
+/// promises nothing; see Streams::refill().
 class StreamSource {
  public:
   /// Returns the latest configuration for which this shard has durably stored a fence, or 0 if
@@ -50,6 +56,8 @@ class StreamSource {
   /// errors.
   [[nodiscard]] Result<Bytes> answer(wire::Kind kind, BytesView body,
                                      const wire::Envelope& envelope);
+  /// Describes the records that a cold store must fetch before it answers.
+  [[nodiscard]] std::vector<Wanted> wanted_by(const wire::StreamBatch& message) const;
   /// Returns the number of streams that this shard is sending.
   [[nodiscard]] std::size_t sessions() const { return sessions_.size(); }
 
@@ -62,6 +70,7 @@ class StreamSource {
 
   [[nodiscard]] Result<Bytes> open(const wire::StreamOpen& message, const wire::Envelope& to);
   [[nodiscard]] Result<Bytes> batch(const wire::StreamBatch& message, const wire::Envelope& to);
+  [[nodiscard]] UnknownRanges ranges_for(const wire::StreamBatch& message) const;
   /// Returns this node's copy of the partition, or an error if the copy may not be sent to
   /// `receiver`.
   [[nodiscard]] Result<const replica::PartitionCopy*> copy_for(const wire::ReplicaScope& scope,

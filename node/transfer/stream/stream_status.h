@@ -39,9 +39,14 @@ struct StreamStatus {
 };
 [[nodiscard]] const char* name(StreamStatus::Phase phase);
 
+/// What keeps the streams of a shard from running faster.
+enum class StreamBound : std::uint8_t { rate, clients, disk, sources };
+[[nodiscard]] const char* name(StreamBound bound);
+
 /// The state of all incoming streams of one shard.
 struct StreamsStatus {
   std::vector<StreamStatus> streams;  // sorted by partition
+  std::optional<StreamBound> bound;   ///< nullopt if no stream is running
   std::uint64_t bytes_a_second_most = 0;
   /// The most recently measured transfer rate, or 0 if no stream has run yet.
   std::uint64_t bytes_a_second_measured = 0;

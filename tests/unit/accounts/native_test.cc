@@ -265,9 +265,19 @@ TEST_CASE_FIXTURE(NativeBench, "the cursor of a scan names no key of another buc
   grant({{Role::admin}});
   log_in();
   const PartitionId partition = world.scope(world.key("secret0")).partition;
+  // A scan reads only the slices in which its bucket has a record, so all keys share one slice.
+  const auto token_of = [](const Bytes& key) { return ByteReader(key).u64_sorted(); };
+  const auto slice_of = [&](const Bytes& key) { return token_of(key) >> 52; };
+  const std::uint64_t slice = slice_of(world.key("secret0"));
+  int own = 0;
+  while (token_of(world.key(std::to_string(own), 2)) >> 46 != (slice << 6 | 63)) ++own;  // the last
+  const Bytes own_key = std::to_string(own);
+  wire::Put own_put = ShardWorld::put(own_key, "v", 9);
+  own_put.key.bucket = BucketId{2};
+  REQUIRE(outcome(own_put) == "served");
   for (std::uint64_t i = 0, written = 0; written < 8; ++i) {
     const Bytes key = "secret" + std::to_string(i);
-    if (world.scope(world.key(key)).partition != partition) continue;
+    if (slice_of(world.key(key)) != slice) continue;
     // The values are so large that one page cannot pass all of them.
     REQUIRE(outcome(ShardWorld::put(key, Bytes(900'000, 'v'), ++written)) == "served");
   }
@@ -282,7 +292,9 @@ TEST_CASE_FIXTURE(NativeBench, "the cursor of a scan names no key of another buc
     world.store.sync();
     const Bytes body = world.take(guest).at(0).substr(wire::header_bytes);
     CHECK_FALSE(body.contains("secret"));
-    cursor = wire::decode<wire::ScanReply>(body).value().cursor;
+    const auto page = wire::decode<wire::ScanReply>(body).value();
+    if (pages == 0) CHECK(page.entries.empty());  // it has ended among the secrets
+    cursor = page.cursor;
   } while (++pages < 10 && !cursor.empty());
   CHECK(pages > 1);
   CHECK(cursor.empty());

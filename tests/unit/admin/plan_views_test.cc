@@ -132,13 +132,16 @@ TEST_CASE("the fullest node and the fullest disk are named") {
                  "(33333333)\n"));
 }
 
-TEST_CASE("a plan says how long it takes at the least until that has been measured") {
+TEST_CASE("a plan gives its time as a range, even if no speed has been measured") {
   auto unmeasured = facts();
   unmeasured.bytes_a_second = 0;
   unmeasured.bytes_a_second_most = 8'000'000;
-  const auto view = plan_view(document(answer_of({plan::Join{newcomer()}}, unmeasured)), {});
+  auto answer = answer_of({plan::Join{newcomer()}}, unmeasured);
+  CHECK(contains(plan_view(document(answer), {})->text, "480 MB, in 61 s to 4 min"));
+  auto of_earlier_node = Json::parse(document(answer));
+  of_earlier_node["plan"].erase("seconds_most");
   CHECK(contains(
-      view->text,
+      plan_view(of_earlier_node.dump(), {})->text,
       "480 MB; no speed has been measured yet, but streams.bytes_per_second allows no less "
       "than 61 s\n"));
 }

@@ -1,6 +1,8 @@
 unit_node = executable('unit_node',
   'common/cluster_name_test.cc', 'common/identity_test.cc', 'common/ring_view_test.cc', 'common/small_files_test.cc',
   'common/file_jobs_test.cc', 'common/copy_health_test.cc', 'common/features_test.cc', 'common/memory_test.cc',
+  'common/background_budget_test.cc', 'shard/copies/slice_book_test.cc',
+  '../storage/forgetful_disk.cc', '../storage/rig.cc',
   'config/cluster_settings_test.cc', 'config/config_test.cc', 'config/overrides_test.cc',
   'control/control_test.cc',
   'control/autopilot/absences_test.cc', 'control/autopilot/lost_members_test.cc',
@@ -55,6 +57,9 @@ foreach bug : ['index weak get', 'index one owner', 'index unsure copy', 'index 
 endforeach
 foreach bug : ['half deletes stay', 'dead records ignored', 'dead records agree', 'empty read ends delete']
   plants += [['unit node', bug, unit_node, '--source-file=*/shard_ranges_test.cc']]
+endforeach
+foreach bug : ['slices without replay', 'outdated slices', 'refill before checkpoint']
+  plants += [['unit node', bug, unit_node, '--source-file=*/slice_book_test.cc,*/held_copies_test.cc']]
 endforeach
 plants += [['unit node', 'snapshot trusts page versions', unit_node, '--source-file=*/snapshots_test.cc']]
 foreach bug, file : {'autopilot follows bursts': 'request_rates', 'goodbyes are forgotten': 'absences'}

@@ -177,6 +177,17 @@ TEST_CASE("golden bytes of a size limit, and of rate limits") {
   CHECK(has_bytes("0b00", "000003fe", "810101000000"));
 }
 
+TEST_CASE("golden bytes of the rates, which alone need the format 14") {
+  EpochContents contents = first_epoch(birth_of(3))->contents();
+  contents.rates = {.stream_bytes = 1024};
+  const Epoch epoch = *Epoch::make(contents);
+  CHECK(decode_epoch(encode_epoch(epoch)) == epoch);
+  CHECK(hex_of(body_of(epoch)).starts_with("0e00"));
+  CHECK(hex_of(body_of(epoch)).ends_with("800800"));
+  contents.rates.repair_bytes = 1023;
+  CHECK_FALSE(Epoch::make(contents));
+}
+
 TEST_CASE("golden bytes of an index, which alone needs the format 13") {
   EpochContents contents = first_epoch(birth_of(3))->contents();
   contents.buckets = {{.id = BucketId{1}, .name = "shop", .max_bytes_per_second = 7}};
@@ -191,7 +202,8 @@ TEST_CASE("golden bytes of an index, which alone needs the format 13") {
   CHECK(hex_of(body).contains("00070102010000000000000262790202016103622e630001"));
   for (const std::size_t place : {std::size_t{0}, body.find("\2by") + 3}) {
     Bytes newer = body;
-    ++newer[place];  // the format, or the form of the terms
+    newer[place] = static_cast<char>(newer[place] +
+                                     (place == 0 ? 2 : 1));  // the format, or the form of the terms
     CHECK(decode_epoch(sealed(newer)).error().code == ErrorCode::unsupported_version);
   }
   for (std::size_t bit = 0; bit < body.size() * 8; ++bit) {

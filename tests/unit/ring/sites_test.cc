@@ -112,7 +112,7 @@ TEST_CASE("a ring without sites gets a second site, and its members become the f
   CHECK(decode_epoch(encode_epoch(made.next))->contents() == made.next.contents());
   const auto report =
       plan::report_of(base, made, {.partition_bytes = std::vector<std::uint64_t>(64, 10)});
-  CHECK(report.bytes_between_sites == 64 * 10 * 3 * 2);
+  CHECK(report.bytes_between_sites == 64 * 10 * 3);  // each new copy crosses once
   CHECK(report.steps.front().may_fail == 1);
   const Epoch after = finished(made);
   CHECK(text_of(after.sites()) == "east=3 west=3");

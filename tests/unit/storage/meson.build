@@ -5,6 +5,7 @@ unit_storage = executable('unit_storage',
   'engine/log_store_full_test.cc', 'engine/log_store_open_test.cc', 'engine/log_store_test.cc',
   'engine/encryption_test.cc', 'engine/large_values_test.cc', 'engine/value_crash_test.cc',
   'engine/counts_test.cc', 'engine/drops_test.cc', 'engine/partition_sizes_test.cc',
+  'engine/streamed_test.cc',
   'values/packer_test.cc', 'values/value_files_test.cc',
   'log/log_format_test.cc', 'log/log_writer_test.cc',
   'overlay/arena_test.cc', 'overlay/entry_tree_test.cc',
@@ -30,6 +31,7 @@ foreach bug, file : {'no fdatasync': 'log_store_crash', 'unsynced values': 'valu
                      'dropped markers': 'run_table', 'stale drafts': 'run_table', 'unsynced run names': 'run_faults',
                      'unproven absence': 'run_damage', 'uncovered values': 'run_damage', 'uncounted losses': 'table_losses',
                      'snapshot of later writes': 'snapshots', 'snapshot without values': 'snapshots',
-                     'early drop': 'drops', 'cut without deaths': 'drops', 'endless pages': 'drops', 'cut beside drafts': 'run_table'}
+                     'early drop': 'drops', 'cut without deaths': 'drops', 'endless pages': 'drops', 'cut beside drafts': 'run_table',
+                     'gaps beside merges': 'run_table', 'streams below markers': 'run_table', 'unlogged answers': 'streamed'}
   plants += [['unit storage', bug, unit_storage, ['--abort-after=1', '--source-file=*/' + file + '_test.cc']]]
 endforeach

@@ -146,6 +146,7 @@ TEST_CASE_FIXTURE(Walked, "a walker reads nothing cold on the loop, however long
   CHECK(store.scanned_entries() == 0);
   REQUIRE(store.wanted().size() == 1);
   store.end_fetches();
+  timers.advance(0ms);
   CHECK(seen == "ab|");
   CHECK_FALSE(walker->is_reading_ahead());
   timers.advance(1ms);
@@ -173,6 +174,7 @@ TEST_CASE("a walker with a retry pause gives way to a busy disk") {
   CHECK(walk.store.wanted().size() == 2);
   CHECK(walk.seen.empty());
   walk.store.end_fetches();
+  walk.timers.advance(0ms);
   CHECK(walk.seen == "ab|");
   CHECK(walk.timers.size() == 1);
 }
@@ -185,6 +187,7 @@ TEST_CASE_FIXTURE(Walked, "a read that a walker has given up does not start the 
   REQUIRE(store.fetch({}, Instant::max(), [this] { CHECK(seen.empty()); }));
   walker->read_ahead({page}, [this] { step(); });
   store.end_fetches();
+  timers.advance(0ms);
   CHECK(seen == "ab|");
 }
 

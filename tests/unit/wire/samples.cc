@@ -352,6 +352,9 @@ void add_snapshots(std::vector<SampleFrame>& out) {
   out.push_back({"snapshot_scan", encode(SnapshotScan{7, partition, "a", "b", true, 9}, envelope)});
   const SnapshotScanReply page{{{key, "record"}}, true, Generation{4}, Generation{3}, true};
   out.push_back({"snapshot_scan_reply", encode(page, envelope)});
+  const RestoreBatch batch{{1, 2}, {{BucketId{3}, "key", "sort", "siblings"}}};
+  out.push_back({"restore_batch", encode(batch, envelope)});
+  out.push_back({"restore_batch_reply", encode(RestoreBatchReply{1}, envelope)});
 }
 
 void add_broadcasts(std::vector<SampleFrame>& out) {
@@ -511,7 +514,7 @@ void add_purge(std::vector<SampleFrame>& out) {
       {"purge_apply_reply", encode(PurgeApplyReply{.purged = 7, .trimmed = 2}, envelope)});
 }
 
-void add_changes(std::vector<SampleFrame>& out) {
+void add_streams(std::vector<SampleFrame>& out) {
   out.push_back(
       {"stream_open",
        encode(StreamOpen{.scope = scope, .receiver = node_b, .session = 7, .from = stored_key},
@@ -522,12 +525,17 @@ void add_changes(std::vector<SampleFrame>& out) {
                                              envelope)});
   out.push_back({"stream_batch",
                  encode(StreamBatch{.scope = scope, .receiver = node_b, .session = 7}, envelope)});
+  const StreamBatch with_leaves{scope, node_b, 7, "a", true, {5, 6}, 256, 3};
+  out.push_back({"stream_batch_with_leaves", encode(with_leaves, envelope)});
   out.push_back({"stream_batch_reply",
                  encode(StreamBatchReply{.entries = {{.key = stored_key, .record = "one"}},
                                          .reach = "\x7f"sv,
                                          .generation = Generation{3},
                                          .purged = Generation{2}},
                         envelope)});
+}
+
+void add_changes(std::vector<SampleFrame>& out) {
   out.push_back({"change_evidence", encode(ChangeEvidence{.change = 42}, envelope)});
   out.push_back({"change_evidence_reply",
                  encode(ChangeEvidenceReply{.change = 42,
@@ -657,6 +665,7 @@ std::vector<SampleFrame> sample_frames() {
   add_broadcasts(out);
   add_trees(out);
   add_purge(out);
+  add_streams(out);
   add_changes(out);
   add_autopilot(out);
   add_gossip(out);

@@ -161,7 +161,9 @@ std::string summary(const Json& plan) {
   const auto time = [&plan](const char* field) {
     return seconds_text(static_cast<std::uint64_t>(plan.at(field).get<double>()) + 1);
   };
-  if (!plan.at("seconds").is_null()) {
+  if (bytes > 0 && !plan.value("seconds_most", Json()).is_null()) {
+    out += ", in " + time("seconds_least") + " to " + time("seconds_most");
+  } else if (!plan.at("seconds").is_null()) {
     out += ", about " + time("seconds");
   } else if (bytes > 0) {
     out += "; no speed has been measured yet";

@@ -130,6 +130,15 @@ struct Filling {
   }
 };
 
+/// Says what bounds the streams of a node. Nodes of earlier releases do not tell.
+std::string bound_text(const Json& node) {
+  const Json bound = node.value("bound_by", Json());
+  if (bound == "rate") return "the rate limit; see cluster-admin rates";
+  if (bound == "clients") return "its clients go first";
+  if (bound == "disk") return "its disk";
+  return bound == "sources" ? "the sources or the network" : "";
+}
+
 std::string nodes_table(const Json& merged, std::uint64_t change, bool use_color) {
   Table table({{"new owner"},
                {"parts", true},
@@ -147,6 +156,7 @@ std::string nodes_table(const Json& merged, std::uint64_t change, bool use_color
     }
     if (filling.partitions == 0) continue;
     const auto total = filling.bytes_total();
+    const std::string obstacle = filling.what_blocks();
     table.add({{node.at("name").get<std::string>()},
                {with_commas(filling.partitions)},
                {with_commas(filling.covered)},
@@ -155,7 +165,8 @@ std::string nodes_table(const Json& merged, std::uint64_t change, bool use_color
                {total ? bytes_text(*total) : "-"},
                {rate_text(filling.rate, filling.is_moving())},
                {filling.left()},
-               {filling.what_blocks(), Color::warning}});
+               {obstacle.empty() && filling.is_moving() ? bound_text(node) : obstacle,
+                obstacle.empty() ? Color::none : Color::warning}});
   }
   return table.empty() ? "" : "\n" + table.text(use_color);
 }

@@ -1,6 +1,7 @@
 #include "node/ports/admin/api/change_documents.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -28,6 +29,17 @@ Json stream_of(const transfer::StreamStatus& stream) {
           {"bytes_total", stream.bytes_total ? Json(*stream.bytes_total) : Json()},
           {"bytes_a_second", stream.bytes_a_second},
           {"left_s", stream.left ? Json(stream.left->count()) : Json()}};
+}
+
+/// Returns what bounds the streams of most shards, or null if none is running.
+Json bound_of(const NodeStatus& status) {
+  std::map<transfer::StreamBound, std::size_t> shards;
+  for (const auto& shard : status.shards) {
+    if (shard.streams.bound) ++shards[*shard.streams.bound];
+  }
+  if (shards.empty()) return {};
+  const auto count = [](const auto& entry) { return entry.second; };
+  return transfer::name(std::ranges::max_element(shards, {}, count)->first);
 }
 
 Json changes_json(const std::vector<ChangeProgress>& changes) {
@@ -158,6 +170,7 @@ Json plan_of(const plan::Plan& plan, const plan::PlanReport& report) {
               {"bytes", report.bytes},
               {"seconds", report.seconds ? Json(*report.seconds) : Json()},
               {"seconds_least", report.seconds_least ? Json(*report.seconds_least) : Json()},
+              {"seconds_most", report.seconds_most ? Json(*report.seconds_most) : Json()},
               {"skew_before", report.fullest_before.load},
               {"skew_after", report.fullest_after.load},
               {"fullest_before", to_hex(report.fullest_before.node)},
@@ -212,6 +225,9 @@ std::string changes_document(NodeId self, const topology::Answer& answer,
   out["why_no_plan"] = answer.why_no_plan;
   out["dropped"] = answer.dropped;
   out["changes"] = changes_json(answer.changes);
+  const auto rate = [](std::uint64_t bytes) { return bytes == 0 ? Json() : Json(bytes); };
+  const Rates& rates = answer.epoch->contents().rates;
+  out["rates"] = {{"streams", rate(rates.stream_bytes)}, {"repairs", rate(rates.repair_bytes)}};
   out["begun"] = answer.begun ? Json(*answer.begun) : Json();
   return indented(out);
 }
@@ -225,6 +241,7 @@ std::string transfers_document(const NodeStatus& status) {
   Json out = node_document(status.node);
   out["epoch"] = status.view == nullptr ? Json() : epoch_json(status.view->epoch->number());
   out["changes"] = changes_json(status.changes);
+  out["bound_by"] = bound_of(status);
   out["streams"] = Json::array();
   for (const auto& stream : streams) out["streams"].push_back(stream_of(stream));
   out.update(sums_of(status.shards, Document::transfers));

@@ -283,6 +283,23 @@ Result<topology::Order> committed(const Order& order) {
   return topology::Commit{.hash = *hash, .is_forced = *force};
 }
 
+Result<topology::Order> rates_order(const Order& order) {
+  topology::SetRates out;
+  for (const auto& [name, rate] :
+       {std::pair("streams", &out.stream_bytes), std::pair("repairs", &out.repair_bytes)}) {
+    if (!order.contains(name)) continue;
+    const auto bytes = number_in(order, name);
+    if (!bytes) return std::unexpected(bytes.error());
+    if (!Rates::allows(*bytes)) {
+      return wrong_order("the rate of " + std::string(name) +
+                         " must lie between 1 KiB and 1 TiB per second");
+    }
+    *rate = *bytes;
+  }
+  if (out.stream_bytes || out.repair_bytes) return out;
+  return wrong_order(R"(state "streams" or "repairs", in bytes per second)");
+}
+
 Result<topology::Order> order_of(const NodeStatus& status, const Order& order) {
   const std::string action = field(order, "action");
   if (action == "stage") return staged(status, order);
@@ -296,6 +313,7 @@ Result<topology::Order> order_of(const NodeStatus& status, const Order& order) {
   if (action == "finish_restore") return restore_order(order);
   if (action == "create_file_store") return topology::CreateFileStore{};
   if (action == "fence_buckets") return topology::FenceBuckets{};
+  if (action == "set_rates") return rates_order(order);
   if (action == "force_lineage") return lineage_order(order);
   if (action == "unstage") {
     const auto node = node_in(order, "node");
@@ -306,8 +324,8 @@ Result<topology::Order> order_of(const NodeStatus& status, const Order& order) {
   if (!is_pause && action != "resume" && action != "abort") {
     return wrong_order(
         "\"action\" should be stage, unstage, clear, commit, abort, pause, resume, create_bucket, "
-        "set_bucket, delete_bucket, stage_bucket, finish_restore, create_file_store, fence_buckets "
-        "or force_lineage");
+        "set_bucket, delete_bucket, stage_bucket, finish_restore, create_file_store, "
+        "fence_buckets, set_rates or force_lineage");
   }
   const auto change = number_in(order, "change");
   if (!change) return std::unexpected(change.error());

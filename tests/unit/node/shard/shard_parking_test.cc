@@ -70,6 +70,7 @@ TEST_CASE("pages of records are fetched as they are asked for") {
   CHECK(world.store.wanted()[0].records == 4);
   CHECK(world.store.wanted()[1].records == 0);
   world.store.end_fetches();
+  world.timers.advance(Duration::zero());  // a repair is background work, and waits for its turn
   CHECK(world.take(ShardWorld::peer).size() == 2);
 }
 

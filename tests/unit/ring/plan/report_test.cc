@@ -108,6 +108,7 @@ TEST_CASE("the time is what was measured, but never less than the rate allows") 
   const Plan plan = planned(base, {Join{member(4)}});
   PlanFacts facts = facts_of(base);
   CHECK(report_of(base, plan, facts).seconds_least == doctest::Approx(48));
+  CHECK(report_of(base, plan, facts).seconds_most >= 4 * 48);
   facts.bytes_a_second_most = 50;
   CHECK(report_of(base, plan, facts).seconds == doctest::Approx(960));
   facts.bytes_a_second = 0;

@@ -87,7 +87,7 @@ TEST_CASE("the space of dead values returns by itself") {
   rig.rest();
   CHECK(rig.disk.used_bytes(values_folder) == 0);
   CHECK(rig.store->status().value_bytes + rig.store->status().dead_value_bytes == 0);
-  CHECK(everything(*rig.store, Space::meta).size() == 1);
+  CHECK(everything(*rig.store, Space::meta).size() == 2);  // store/log and store/sizes
 }
 
 TEST_CASE("under heavy writes, dead values wait only if the disk has much room") {

@@ -224,12 +224,12 @@ TEST_CASE("writers are told to wait while checkpoints are behind") {
   CHECK(rig.store->backlog() == Backlog::none);
   put_and_commit(bound, 100);
   CHECK(rig.store->status().backlog == Backlog::clients_wait);
-  CHECK(rig.store->status().overlay_records == 2 * bound);
+  CHECK(rig.store->status().overlay_records == 2 * bound + 1);  // with store/sizes
   CHECK(everything(*rig.store, Space::records).size() == 2 * bound);
   put_and_commit(bound, 200);
   CHECK(rig.store->backlog() == Backlog::clients_wait);
   put_and_commit(bound, 300);
-  CHECK(rig.store->status().overlay_records == limits::overlays_held * bound);
+  CHECK(rig.store->status().overlay_records == limits::overlays_held * bound + 1);
   CHECK(rig.store->backlog() == Backlog::replicas_wait);
   rig.settle();
   CHECK(rig.store->backlog() == Backlog::none);
@@ -301,6 +301,7 @@ TEST_CASE("what a tree that deepens would wait for is read beside the loop") {
     CHECK_FALSE(is_deep(p));
     REQUIRE(readers.run());
     REQUIRE(readers.tell());
+    rig.timers.advance(Duration::zero());
     CHECK(is_deep(p));
   }
   check_trees(*rig.store);

@@ -73,8 +73,16 @@ struct Sized : Rig {
       CHECK(reported(each.first) <= each.second * (1 + error));
     }
   }
-  void restart() {
+  /// Closes the store like an earlier release, which keeps no samples.
+  void close_without_samples() {
     close();
+    open();
+    Write erasure{.space = Space::meta, .key = "store/sizes"};
+    REQUIRE(store->append({&erasure, 1}));
+    close();
+  }
+  void restart() {
+    close_without_samples();
     open();
   }
 
@@ -226,7 +234,7 @@ TEST_CASE("with cold data, a fetch thread reads the sample of a partition first"
   Sized rig;
   rig.fill(0, 0, 100, 10);
   rig.fill(1, 0, 100, 1500);
-  rig.close();
+  rig.close_without_samples();
   WorkerByHand readers;
   std::uint64_t faults = 0;
   PrefetchPool pool(

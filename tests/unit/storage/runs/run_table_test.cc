@@ -143,6 +143,25 @@ TEST_CASE("a range that is cut stays empty, whatever merges are under way") {
   }
 }
 
+TEST_CASE(
+    "streamed records in the gaps of older runs survive merges, and markers do not hide them") {
+  for (std::uint64_t seed = 1; seed <= (test::is_small() ? 3 : 24); ++seed) {
+    CAPTURE(seed);
+    World world(seed);
+    const std::uint64_t keys = 100 + world.random.below(900);
+    for (int step = 0; step < 400; ++step) {
+      world.are_streamed = world.random.chance(0.6);
+      act_at_random(world, keys);
+      world.check_contents();
+    }
+    world.table->cancel_compaction();
+    world.rest();
+    world.check_keys(keys);
+    world.check_descending();
+    world.check_no_leftovers();
+  }
+}
+
 TEST_CASE("a scan of any range finds the keys of the model, also of one partition key") {
   World world;
   const auto key_of = [](std::uint64_t group, std::uint64_t member) {

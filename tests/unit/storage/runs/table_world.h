@@ -63,6 +63,7 @@ struct TableWorld {
   RunTable::Options options{.directory = "table", .merges = tiny_merges};
   std::unique_ptr<RunTable> table;
   Contents model;
+  bool are_streamed = false;  ///< applies to the records of later commits
   LogPosition position;
   Random random;
 
@@ -83,6 +84,7 @@ struct TableWorld {
     std::vector<Table::Entry> entries;
     for (const auto& [place, value] : changes) {
       entries.push_back({.space = place.first, .key = place.second, .value = value});
+      entries.back().is_streamed = are_streamed && place.first == Space::records;
     }
     const LogPosition next{position.value + 1};
     auto done = table->commit(entries, ends_checkpoint ? std::optional(next) : std::nullopt);

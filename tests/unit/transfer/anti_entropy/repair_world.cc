@@ -61,7 +61,6 @@ Side::Side(RepairWorld& world, std::shared_ptr<const Epoch> epoch_, NodeId self_
            .store = store,
            .copies = copies,
            .others = others,
-           .should_yield = {},
            .made_equal =
                [this](PartitionId partition, NodeId other, Instant) {
                  std::erase_if(marks, [&](const NeedsRepair& mark) {

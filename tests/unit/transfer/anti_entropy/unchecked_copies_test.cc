@@ -91,7 +91,6 @@ TEST_CASE("an accepted loss outlasts a restart, until the copies are checked") {
                        .store = far.store,
                        .copies = far.copies,
                        .others = far.others,
-                       .should_yield = {},
                        .made_equal = {},
                        .marks = {},
                        .may_lack = {}},

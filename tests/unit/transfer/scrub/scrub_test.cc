@@ -25,7 +25,6 @@ struct Scrubbed {
                            .store = side.store,
                            .copies = side.copies,
                            .log = log,
-                           .should_yield = [this] { return is_yielding; },
                            .waiting = [this] { return side.anti_entropy.damaged_waiting(); }},
         Scrub::Options{.shard = ShardIndex{0}, .schedule = options});
     scrub->on_view();
@@ -48,7 +47,6 @@ struct Scrubbed {
   Side& side;
   ScrubOptions options;
   NoLog log;
-  bool is_yielding = false;
   std::unique_ptr<Scrub> scrub;
 };
 
@@ -107,6 +105,7 @@ TEST_CASE("a read beside the loop that comes too late takes no turn of its own")
     world.run(100ms + late);
     REQUIRE(store.wanted().size() == (late > Duration::zero() ? 2 : 1));
     store.end_fetches();
+    world.timers.advance(0ms);
     records.push_back(scrubbed.scrub->status().walk->found.records);
   }
   CHECK(records[0] > 0);
@@ -233,19 +232,12 @@ TEST_CASE("a reading of a cancelled scrub does not count for the next scrub") {
   CHECK(scrub.status().last->found.leaves_wrong == 1);
 }
 
-TEST_CASE("it keeps to its rate, and waits while clients do") {
+TEST_CASE("it keeps to its rate") {
   LongLeaf leaf;
   Scrubbed scrubbed(leaf.world, {.interval = 24h, .bytes_a_second = 200'000});
   REQUIRE(scrubbed.scrub->start());
   leaf.world.run(3s);
   CHECK(scrubbed.scrub->status().walk);
-  scrubbed.is_yielding = true;
-  leaf.world.run(5s);
-  const auto read = [&] { return scrubbed.scrub->status().walk->found.records; };
-  const auto before = read();
-  leaf.world.run(4s);
-  CHECK(read() == before);
-  scrubbed.is_yielding = false;
   leaf.world.run(60s);
   REQUIRE(scrubbed.scrub->status().last);
   const auto found = scrubbed.scrub->status().last->found;

@@ -244,20 +244,26 @@ TEST_CASE("coverage is told of once it is durable, and that the copy is full bef
                    .store = store,
                    .port = port,
                    .log = world.log,
-                   .should_yield = {},
                    .on_covered = [&told](PartitionId) { ++told; }},
                   {.self = world.self}, Random(1));
   world.tell(world.open);
   world.port->asked.clear();
   streams.on_view(world.open);
   std::swap(port.asked, world.port->asked);
-  for (int i = 0; i < 200 && port.waiting.empty(); ++i) {
+  for (int i = 0; i < 200; ++i) {
     if (!world.port->asked.empty()) world.deliver();
     while (!port.asked.empty()) {
       world.port->asked.push_back(std::move(port.asked.front()));
       port.asked.pop_front();
     }
   }
+  // In this store, a sync stands for a checkpoint.
+  CHECK(port.full.empty());
+  CHECK(store.is_sync_requested());
+  store.sync();
+  Write later{.space = Space::meta, .key = "later", .value = ""};
+  REQUIRE(store.append({&later, 1}));
+  world.timers.advance(100ms);
   REQUIRE(!port.waiting.empty());
   CHECK(store.is_sync_requested());
   CHECK(!port.full.empty());
@@ -323,28 +329,24 @@ TEST_CASE("at another stage streams end, and nothing of them stays") {
   CHECK(states == 0);
 }
 
-TEST_CASE("streams yield to clients, but not for ever, and keep within their rate") {
+TEST_CASE("streams keep within their rate, until an operator sets another") {
   StreamWorld world({.bytes_a_second = 100'000});
   const auto partition = world.moving.front();
-  for (int i = 0; i < 100; ++i) world.put(world.displaced(partition), partition, 1, 10'000);
-  world.is_busy = true;
+  for (int i = 0; i < 300; ++i) world.put(world.displaced(partition), partition, 1, 10'000);
   world.tell(world.open);
-  world.run(5s);
-  CHECK(world.streams->status().batches == 0);
-  CHECK(world.status(partition).why == "the stream waits, because requests of clients go first");
-  world.run(6s);
-  CHECK(world.streams->status().records == 0);  // the stream is open, but has sent nothing yet
-  world.run(30s);
-  CHECK(world.streams->status().records > 0);
-  world.is_busy = false;
+  world.run(3s);
+  CHECK(world.streams->status().bound == StreamBound::rate);
   const auto before = world.streams->status().bytes;
   world.run(4s);
   const auto moved = world.streams->status().bytes - before;
   CHECK(moved >= 100'000);
   CHECK(moved <= 1'000'000);
-  world.streams->set_rate(1 << 30);
-  world.run(5s);
+  auto contents = transition::following(*world.open);
+  contents.rates.stream_bytes = 1 << 30;
+  world.tell(std::make_shared<const Epoch>(*Epoch::make(contents)));
+  world.run(2s);
   CHECK(world.status(partition).phase == Phase::covered);
+  CHECK_FALSE(world.streams->status().bound);
 }
 
 TEST_CASE("how fast streams came is known when they have ended, and pauses do not count") {

@@ -71,6 +71,7 @@ class HandPort final : public StreamPort {
   std::optional<Filling> filling(PartitionId /*partition*/) const override {
     return Filling{.began_empty = began_empty};
   }
+  bool is_lost(PartitionId partition) const override { return lost.contains(partition); }
   const replica::PartitionCopy* copy(PartitionId partition) const {
     return &copies_
                 .try_emplace(partition, partition, ActorId{partition.value + 1U},
@@ -98,7 +99,9 @@ class HandPort final : public StreamPort {
                 .key = Bytes(key),
                 .value = merged->outcome == replica::MergeOutcome::take_incoming
                              ? Bytes(record)
-                             : std::move(merged->record)};
+                             : std::move(merged->record),
+                .old_leaf_hash = merged->old_leaf_hash,
+                .new_leaf_hash = merged->new_leaf_hash};
     const auto position = store_.append(std::span(&write, 1));
     if (!position) return std::unexpected(position.error());
     return {};
@@ -122,6 +125,7 @@ class HandPort final : public StreamPort {
   std::set<NodeId> unreachable;
   std::optional<Error> trouble;
   std::set<PartitionId> full;
+  std::set<PartitionId> lost;
   std::deque<std::pair<LogPosition, std::move_only_function<void()>>> waiting;
   std::size_t kept = 0;
   bool began_empty = false;
@@ -178,7 +182,6 @@ class StreamWorld {
                              .store = store,
                              .port = *port,
                              .log = log,
-                             .should_yield = [this] { return is_busy; },
                              .on_covered = [this](PartitionId) { ++told; }},
         options_, Random(++runs_));
   }
@@ -264,7 +267,6 @@ class StreamWorld {
   MemoryStore store{16};
   std::unique_ptr<HandPort> port;
   std::unique_ptr<Streams> streams;
-  bool is_busy = false;
   std::size_t told = 0;
 
  private:

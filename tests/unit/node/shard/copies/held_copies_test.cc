@@ -8,6 +8,21 @@
 
 namespace coterie::copies_test {
 
+TEST_CASE("a copy is not complete while a crash could lose records of a stream") {
+  World world;
+  const Bytes key = world.key("streamed");
+  const PartitionId partition = world.scope(key).partition;
+  world.held.find(partition)->set_state(replica::CopyState::unsure);
+  Record record;
+  record.context.add({.actor = ActorId{1}, .sequence = 1});
+  REQUIRE(world.copies.keep_streamed(partition, {}, key, encode_record(key, record)));
+  CHECK_FALSE(world.held.refilled(partition));
+  CHECK_FALSE(world.held.note_filled(partition));
+  // In this store, a sync stands for a checkpoint.
+  world.store.sync();
+  CHECK(world.held.refilled(partition));
+}
+
 TEST_CASE("a copy whose log was damaged keeps what it is sent and answers unsure") {
   World world;
   const Bytes key = world.key("a");
