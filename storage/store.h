@@ -327,7 +327,7 @@ class Store {
 
   /// Lets each checkpoint also store the writes to Space::meta that `notes` returns when it begins.
   /// They pass no log, and a nearly full store does not ask for them. `notes` may only call tree().
-  virtual void set_checkpoint_notes(std::function<std::vector<Write>()> /*notes*/) {}
+  virtual void set_checkpoint_notes(const std::function<std::vector<Write>()>& /*notes*/) {}
   /// What a store has found when it opened.
   struct Opening {
     std::vector<TreeCell> roots;  ///< for each partition, before the log was replayed

@@ -65,8 +65,8 @@ class LogStore final : public Store {
   void request_sync() override;
   [[nodiscard]] LogPosition checkpointed() const override { return checkpointer_.committed(); }
   void request_checkpoint() override;
-  void set_checkpoint_notes(std::function<std::vector<Write>()> notes) override {
-    hooks_.notes = std::move(notes);
+  void set_checkpoint_notes(const std::function<std::vector<Write>()>& notes) override {
+    hooks_.notes = notes;
   }
   [[nodiscard]] std::optional<Opening> take_opening() override {
     return std::exchange(recovery_.opening, std::nullopt);

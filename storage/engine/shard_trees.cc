@@ -23,7 +23,7 @@ Token token_of(BytesView key) {
   return token;
 }
 
-/// A damaged record counts with a hash that no other copy has. If it were left out, its leaf could
+/// A damaged record counts with a hash that no sound copy has. If it were left out, its leaf could
 /// equal that of a copy which lacks the record, and nobody would look for it.
 std::uint64_t counted_hash(BytesView key, BytesView value) {
   const auto digest = peek_digest(key, value);
