@@ -21,10 +21,10 @@ COMMANDS = {
                       "repair", "verify", "scrub", "compact",
                       "join", "leave", "replace", "weight", "zone", "site",
                       "replicas", "remove", "balance", "plan", "commit", "unstage", "clear",
-                      "abort", "pause", "resume", "rates", "autopilot",
+                      "abort", "pause", "resume", "autopilot",
                       "drain", "bucket", "index", "backup", "restore", "verify-backup",
-                      "force-lineage", "transfers", "config", "certificates", "keys", "user",
-                      "local"],
+                      "force-lineage", "transfers", "rates", "config", "certificates", "keys",
+                      "user", "local"],
     "coterie-bench": ["probe", "compare", "sweep", "verify", "plot"],
     "coterie-node": [],
 }

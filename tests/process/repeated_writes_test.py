@@ -75,6 +75,8 @@ class RepeatedWrites(unittest.TestCase):
         """The coordinator freezes when it has sent the put. `body` is None for a delete."""
         entry, first, *others = self.roles(bucket, key)
         path = f"{bucket}/keys/{key}"
+        # A frozen owner cannot accept a connection, so the coordinator must have its links before.
+        wait_until(lambda: ask(first, "GET", path + "?r=all")[0] == 404, "all owners answer")
         tell(signal.SIGSTOP, *others)
         put = send(entry, "PUT", path + "?r=1" * (bucket == "merge"), "once", "none")
         wait_until(lambda: ask(first, "GET", path + "?r=1")[0] == 200, "the first attempt")
