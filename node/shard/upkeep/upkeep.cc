@@ -12,7 +12,7 @@ transfer::Handoff::Options handoff_of(NodeId self, transfer::Handoff::Options op
 
 BucketSweep::Parts sweep_parts(const Upkeep::Parts& parts, transfer::Handoff& handoff) {
   return {.clock = parts.clock,
-          .timers = parts.budget.freeing(),
+          .timers = parts.budget,
           .store = parts.store,
           .writer = parts.replicas.held().writer(),
           .log = parts.log,
