@@ -4,6 +4,8 @@
 #include <numeric>
 #include <set>
 
+#include "base/codec.h"
+#include "base/hash.h"
 #include "tests/unit/storage/rig.h"
 
 namespace coterie::streamed_test {
@@ -145,6 +147,22 @@ TEST_CASE("the sizes of partitions are known right after a start") {
   rig.open();
   const auto after = rig.store->partition_bytes();
   CHECK(std::ranges::equal(before, after, {}, &PartitionBytes::bytes, &PartitionBytes::bytes));
+}
+
+TEST_CASE("the stored sizes have their exact bytes") {
+  Rig rig;
+  rig.open();
+  rig.put_synced(0, 1, "value");
+  const PartitionBytes size = rig.store->partition_bytes().at(0);
+  rig.close();
+  rig.open();
+  Bytes rows;
+  for (const std::uint64_t number : {std::uint64_t{size.partition.value}, 1UL, size.bytes, 0UL}) {
+    ByteWriter(rows).varint(number);
+  }
+  Bytes expected("\1");
+  ByteWriter(expected).u64(hash64(rows));
+  CHECK(*rig.store->get(Space::meta, "store/sizes") == expected + rows);
 }
 
 }  // namespace coterie::streamed_test

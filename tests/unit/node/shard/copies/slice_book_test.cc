@@ -179,6 +179,52 @@ TEST_CASE("what an earlier release has written is found, and a purge learns its 
   node.check_scan();
 }
 
+TEST_CASE("the note of a partition has its exact bytes, and a bad note hides no record") {
+  Node node;
+  node.write(0, small, true);
+  node.stop(true);
+  node.start();
+  const std::uint64_t token = hash64("0");
+  const PartitionId partition{static_cast<std::uint32_t>(token >> 60)};
+  const std::uint64_t slice = token >> 52 & 255;
+  Bytes key("slices/");
+  ByteWriter(key).u32_sorted(partition.value);
+  Bytes body;
+  ByteWriter writer(body);
+  writer.u8(1);
+  writer.u64(node.rig.store->tree(partition)->root().hash);
+  writer.raw("\1\1\1\2");  // one record; the buckets are known; one bucket; its id
+  for (std::uint64_t word = 0; word < 4; ++word) {
+    writer.u8(word == slice / 64 ? 1 : 0);
+    if (word == slice / 64) writer.u8(static_cast<std::uint8_t>(slice % 64));
+  }
+  writer.u8(1);  // the times are known
+  writer.varint(slice + 1);
+  writer.u16(0);  // the slice is due at once, and no other follows
+  const auto sealed = [](Bytes note) {
+    ByteWriter(note).u64(hash64(note));
+    return note;
+  };
+  CHECK(*node.rig.store->get(Space::meta, key) == sealed(body));
+
+  for (std::size_t at = 0; at < body.size(); ++at) {
+    Bytes flipped = sealed(body);
+    flipped[at] ^= 1;
+    for (const Bytes& bad : {flipped, sealed(body.substr(0, at))}) {
+      CAPTURE(at);
+      node.rig.store->request_checkpoint();  // stores the note that the last purge has made
+      node.rig.settle();
+      Write write{.space = Space::meta, .key = key, .value = bad};
+      REQUIRE(node.rig.store->append({&write, 1}));
+      node.stop(true);
+      node.start();
+      REQUIRE(*node.rig.store->get(Space::meta, key) == bad);
+      node.check_scan();
+      node.check_purge();
+    }
+  }
+}
+
 TEST_CASE("no crash makes a scan or a purge miss a record") {
   Random random(1);
   Node node;
