@@ -54,6 +54,12 @@ Result<Bytes> encode_key(const KeyParts& parts) {
   return joined_key(parts);
 }
 
+Token token_of_bound(BytesView bound) {
+  Bytes padded(bound.substr(0, sizeof(Token)));
+  padded.resize(sizeof(Token));
+  return Token{ByteReader(padded).u64_sorted()};
+}
+
 Result<KeyParts> decode_key(BytesView key) {
   ByteReader reader(key);
   KeyParts parts;

@@ -30,6 +30,9 @@ inline constexpr std::size_t key_overhead_bytes = 14;
 /// Splits a stored key into its parts. They point into `key`. Errors: corrupt.
 [[nodiscard]] Result<KeyParts> decode_key(BytesView key);
 
+/// Returns the token with which `bound` begins. A shorter bound is padded with zeros.
+[[nodiscard]] Token token_of_bound(BytesView bound);
+
 /// Returns the partition of a stored key. `partitions` is their total number, a power of two.
 [[nodiscard]] inline PartitionId partition_of_key(BytesView key, std::uint64_t partitions) {
   const int bits = std::countr_zero(partitions);

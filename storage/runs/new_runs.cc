@@ -128,8 +128,9 @@ Result<std::shared_ptr<const RunFile>> NewRuns::write_file(RunFolder& folder,
                                                            const Part& part, Entries& entries) {
   std::size_t count = 0;
   std::uint64_t bytes = 0;
-  while (count < entries.size() && bytes < most_bytes)
+  while (count < entries.size() && bytes < most_bytes) {
     bytes += entry_bytes(run_entry(*entries[count++]));
+  }
   auto made = folder.new_file(entries.front()->space, std::min(bytes, most_bytes));
   if (!made) return std::unexpected(std::move(made).error());
   RunFolder::NewFile& file = *files_.emplace_back(*std::move(made));

@@ -138,8 +138,9 @@ Result<CopyPurges::Listed> CopyPurges::list(const wire::PurgeList& message, Wall
     }
   }
   for (const KeyRange& range : read) {
-    if (slices.buckets().note_read(copy.partition(), range))
+    if (slices.buckets().note_read(copy.partition(), range)) {
       schedule.forget(copy.partition(), range);
+    }
     slices.note_change(copy.partition());
   }
   for (const auto& [key, due] : times) schedule.note(key, due);

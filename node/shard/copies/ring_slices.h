@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/codec.h"
 #include "base/ids.h"
+#include "storage/records/key.h"
 
 namespace coterie {
 
@@ -29,17 +30,17 @@ class RingSlices {
   };
   /// `key` must begin with a whole token.
   [[nodiscard]] Place place_of(BytesView key) const {
-    const std::uint64_t in_ring = ByteReader(key).u64_sorted() >> token_shift_;
+    return place_of(Token{ByteReader(key).u64_sorted()});
+  }
+  [[nodiscard]] Place place_of(Token token) const {
+    const std::uint64_t in_ring = token.value >> token_shift_;
     return {PartitionId{static_cast<std::uint32_t>(in_ring >> bits_)}, in_ring & (count() - 1)};
   }
   /// Returns the number of slices in a partition.
   [[nodiscard]] std::size_t count() const { return std::size_t{1} << bits_; }
   /// `key` must not lie before the partition. The result is at most count().
   [[nodiscard]] std::size_t slice_of(PartitionId partition, BytesView key) const {
-    // A bound from another node may be shorter than a token.
-    Bytes token(key.substr(0, sizeof(std::uint64_t)));
-    token.resize(sizeof(std::uint64_t));
-    const Place place = place_of(token);
+    const Place place = place_of(token_of_bound(key));
     return place.partition == partition ? place.slice : count();
   }
   /// Returns an empty key for the end of the ring.

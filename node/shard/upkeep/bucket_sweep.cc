@@ -78,9 +78,8 @@ BucketSweep::Pages BucketSweep::next_pages() const {
   }
   const std::uint32_t partitions = epoch_->partitions();
   Pages out{.ranges = {}, .next_key = progress_.next_key};
-  Bytes token = out.next_key;
-  token.resize(sizeof(Token));
-  for (PartitionId at = partition_of_key(token, partitions); at.value < partitions; ++at.value) {
+  for (PartitionId at = epoch_->partition(token_of_bound(out.next_key)); at.value < partitions;
+       ++at.value) {
     KeyRange range = range_of(at, partitions);
     range.from = std::max(range.from, out.next_key);
     for (auto& [keys, share] : parts_.writer.slices().buckets().stretches(at, range, deleted())) {
@@ -104,8 +103,9 @@ void BucketSweep::wake_after(Duration pause) {
 
 void BucketSweep::step() {
   if (progress_.phase == Phase::done) return;
-  if (parts_.store.backlog() >= Backlog::clients_wait)
+  if (parts_.store.backlog() >= Backlog::clients_wait) {
     return wake_after(limits::background_pause_most);
+  }
   wake_after(erase_batch() ? Duration::zero() : Duration(limits::full_retry));
 }
 

@@ -4,7 +4,6 @@
 #include <cstddef>
 #include <utility>
 
-#include "base/codec.h"
 #include "base/limits.h"
 #include "base/planted.h"
 
@@ -15,14 +14,13 @@ std::size_t cells_of(unsigned level) {
   return std::size_t{1} << (4 * level);
 }
 
-/// `key` must lie in the tree's partition. It comes from another node, and may be shorter than a
-/// token.
-std::size_t leaf_at(const PartitionTree& tree, BytesView key) {
-  Bytes token(key.substr(0, sizeof(Token)));
-  token.resize(sizeof(Token));
-  if (const Bytes end = tree.range_of(0, 0).to; !end.empty() && token >= end)
-    return tree.leaves() - 1;
-  return tree.leaf_of(Token{ByteReader(token).u64_sorted()});
+/// `bound` must not lie before the tree's partition. If it lies after the partition, the result is
+/// the last leaf.
+std::size_t leaf_at(const PartitionTree& tree, BytesView bound) {
+  const Token token = token_of_bound(bound);
+  const Bytes end = tree.range_of(0, 0).to;
+  const bool is_after = !end.empty() && token.value >= token_of_bound(end).value;
+  return is_after ? tree.leaves() - 1 : tree.leaf_of(token);
 }
 
 }  // namespace
