@@ -27,8 +27,8 @@ using PageVisitor = std::function<Visit(BytesView key, BytesView value)>;
 
 /// Visits the first entries of a range in ascending order. `page.records`, which must not be 0, and
 /// `page.bytes` are the budget. The entry that uses it up is the last one that is read. In
-/// Space::records, a page also ends after limits::walk_page_entries entries of the table, dead ones
-/// included. So an empty page does not mean that the range has ended.
+/// Space::records, a page also ends after limits::walk_page_entries entries of the table. Erased
+/// keys count, too. So a page may be empty although more records follow.
 ///
 /// Returns the key at which the next page begins, or an empty key if the range has ended. Later
 /// pages see all writes from that key on, and none before it. Errors: those of the store; the

@@ -252,7 +252,8 @@ void PeerRequests::serve_at_once(ConnectionId connection, const wire::FrameHeade
   execute_in_turn(row, connection, header, body);
 }
 
-/// Lets a request of another node's background work wait for this shard's budget.
+/// Executes a request at once if it serves a client. A request for background work, such as a
+/// stream, first waits for its turn in the BackgroundBudget.
 void PeerRequests::execute_in_turn(const Row& row, ConnectionId connection,
                                    const wire::FrameHeader& header, BytesView body) {
   if (row.whose != ParkedFrames::Whose::background) return execute(row, connection, header, body);

@@ -67,7 +67,7 @@ class ShardData {
   [[nodiscard]] BytesView stored_in_memory(BytesView key) const {
     return *find(Space::records, key)->value();
   }
-  /// Returns an empty cell if the partition has no tree.
+  /// Returns the root of the partition's Merkle tree. Without a tree, its hash and count are 0.
   [[nodiscard]] TreeCell root_of(PartitionId partition) const;
 
   /// See Store::in_table().
@@ -91,8 +91,8 @@ class ShardData {
   /// Applies a write in its stored form to the active overlay and to the trees. `position` is the
   /// position of its append in the log. May move the value out of `write`.
   void apply(LogPosition position, Write& write);
-  /// Hides the partition's records. Do not write to the partition until end_drop(). Call end_drop()
-  /// when neither the overlays nor the table have these records.
+  /// Hides the partition's records. Once they are gone from the overlays and the table, call
+  /// end_drop(). Do not write to the partition before that.
   void begin_drop(PartitionId partition);
   void end_drop(PartitionId partition) { dropping_.remove(range_of(partition, partitions_)); }
   [[nodiscard]] const HiddenRanges& dropping() const { return dropping_; }

@@ -41,7 +41,8 @@ class Restorer {
     }
     tally_.add(item);
     bytes_ += item.key.size() + item.value.size();
-    // A large value needs only one step of its owners, so more of them may be on their way.
+    // Many small records cost their owners more time than a few large ones. So fewer bytes of them
+    // are sent at once.
     const bool are_many = records_.size() >= limits::restore_window;
     const bool is_full =
         changes_.size() >= limits::restore_window ||

@@ -104,7 +104,7 @@ std::size_t scan_steps(std::size_t records, bool is_cold) {
   return is_cold ? std::max(records + 1, cold_scan_steps) : records + limits::range_scan_records;
 }
 
-/// Returns the parts of the scan's range that may have records of its bucket.
+/// Returns the key ranges that the scan must read. It can skip slices that lack its bucket.
 std::vector<BucketSlices::Stretch> parts_to_read(const BucketSlices* slices,
                                                  const wire::ReplicaScan& message) {
   const KeyRange range{Bytes(message.from), Bytes(message.to)};

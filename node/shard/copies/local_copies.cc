@@ -159,7 +159,8 @@ Result<LogPosition> LocalCopies::take(replica::PartitionCopy& copy, Generation g
   }
   ++counters_.merged;
   const bool is_theirs = merged->outcome == replica::MergeOutcome::take_incoming;
-  // A complete copy answers scans, which rest on the log.
+  // A scan waits only for the log, and only a complete copy answers scans. So the records of a
+  // complete copy must be in the log.
   const bool is_streamed =
       taking == Taking::streamed && !stored->value && copy.state() != replica::CopyState::full;
   auto position = held_.writer().replace({.key = key,

@@ -89,8 +89,8 @@ class LocalCopies final : public coordinator::LocalReplica {
   /// Like keep(), for the sorted records of a stream. See Write::is_streamed.
   [[nodiscard]] Result<void> keep_streamed(PartitionId partition, Generation generation,
                                            BytesView key, BytesView record);
-  /// Stores a value of a backup in a staging bucket, as a restore's put does. Errors: not_owner,
-  /// unsure (the copy is not complete), those of replica::mint() and of keep().
+  /// Stores a record of a backup in a staging bucket. Fails with `unsure` if the copy is not
+  /// complete. It also passes on the errors of replica::mint() and keep().
   [[nodiscard]] Result<void> restore(PartitionId partition, const Bucket& bucket, BytesView key,
                                      const wire::SiblingViews& siblings);
   /// Removes a damaged local record that no owner can replace. Errors: not_owner, those of the

@@ -18,8 +18,8 @@ Bytes slices_key(PartitionId partition) {
   return key;
 }
 
-/// Also returns false if the range has too many dead entries to tell. A Merkle tree cannot tell,
-/// because it leaves out the registers that have only promised a ballot.
+/// Returns true if the range is surely empty. It gives up after one page of erased keys.
+/// An empty Merkle tree is no proof, because it omits registers that hold only a promise.
 bool has_no_records(const Store& store, KeyRange range) {
   bool is_empty = true;
   const auto visit = [&is_empty](BytesView, BytesView) {
@@ -79,7 +79,8 @@ bool SliceBook::restore(PartitionId partition, const TreeCell& root, BytesView s
   const TreeCell described{.hash = reader.u64(), .records = reader.varint()};
   if (!is_known || (described != root && !is_planted("outdated slices"))) return false;
   buckets_.read(partition, reader);
-  // Until the buckets are known, a purge must read all slices.
+  // A purge learns the buckets by reading the whole partition. With stored times, the purge would
+  // skip most slices.
   if (buckets_.is_known(partition)) schedule_.read(partition, reader);
   return true;
 }

@@ -7,9 +7,9 @@
 #include "storage/records/key.h"
 #include "storage/records/merkle_tree.h"
 
-/// Lets a stream skip what its receiver has already. If two leaves have the same hash, the receiver
-/// had, when it asked, each version that the source has when it answers. So sending them would
-/// change nothing. The hashes are not shortened.
+/// Lets a stream skip what its receiver has already. The request names the hashes of the
+/// receiver's Merkle leaves, with all 64 bits. If the source's leaf has the same hash, the receiver
+/// has all records of that leaf, and the source sends none of them.
 namespace coterie::transfer {
 
 /// Adds to `request` the leaves of the receiver's tree around the key `request.from`.

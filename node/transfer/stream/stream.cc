@@ -186,7 +186,9 @@ bool Streams::ask_sources(Instant now) {
   return active > 0;
 }
 
-/// Running streams fill the overlay by themselves. An early checkpoint would only make small files.
+/// Reports the streams that a checkpoint has stored, and asks for a checkpoint if others wait.
+/// While streams run, it asks only after limits::stream_checkpoint_wait, because an early
+/// checkpoint makes small files.
 void Streams::report_stored(Instant now, bool is_streaming) {
   bool is_due = !is_streaming;
   for (auto next = unstored_.begin(); next != unstored_.end();) {
@@ -328,8 +330,9 @@ bool Streams::open(PartitionId partition, Incoming& incoming, NodeId source) {
     on_opened(partition, question, reply);
   };
   if (env_.port.is_reachable(source) &&
-      env_.port.ask(source, message, limits::stream_patience, done))
+      env_.port.ask(source, message, limits::stream_patience, done)) {
     return true;
+  }
   incoming.asked = 0;
   on_failed(incoming, {.code = ErrorCode::unavailable, .message = "it cannot be reached"});
   return false;

@@ -10,8 +10,8 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Duration of_late = 2min;
-/// The longest pause that still counts as streaming time when the rate is measured. A longer pause
-/// means that no source was available.
+/// The measured rate leaves out pauses that are longer than this, because no source was available
+/// then.
 constexpr Duration pause_most = limits::stream_patience + 1s;
 
 }  // namespace
