@@ -17,6 +17,7 @@ from peers import Cluster, Failed, Peer, call
 BUCKET = "moved"
 KEY_BYTES = 17  # length of coterie-bench's keys: "bench" and twelve digits
 SMALL_RECORDS = 5000
+SPACE_AIM = 1.15  # an old owner's space for a record, as a multiple of the new node's
 Step = Iterator[float]
 
 
@@ -187,6 +188,20 @@ def join(site: Site) -> Step:
     yield site.bytes_of(peer)
 
 
+def free(site: Site) -> Step:
+    """Lasts until the old owners have given back the space of what a join has moved."""
+    def space_of(peer: Peer) -> float:
+        files = sum(peer.metric(f"coterie_store_{name}_bytes") or 0
+                    for name in ("table", "value", "dead_value"))
+        return files / site.bytes_of(peer)
+    site.keep_peers(4)
+    new = site.cluster.peers[-1]
+    yield 0
+    site.wait(lambda: max(map(space_of, site.cluster.peers)) <= SPACE_AIM * space_of(new),
+              "the space has returned")
+    yield site.bytes_of(new)
+
+
 def leave(site: Site) -> Step:
     site.keep_peers(4)
     peer = site.cluster.peers[-1]
@@ -301,4 +316,5 @@ def restart(site: Site) -> Step:
 
 
 STEPS: dict[str, Callable[[Site], Step]] = {step.__name__: step for step in (
-    rest, join, leave, replace, refill, repair, index, backup, restore, export, delete, restart)}
+    rest, join, free, leave, replace, refill, repair, index, backup, restore, export, delete,
+    restart)}
