@@ -4,6 +4,7 @@ storage_sources = files(
   'engine/checkpoint_parts.cc', 'engine/checkpoint_schedule.cc', 'engine/checkpointer.cc',
   'engine/damaged_partitions.cc', 'engine/log_store.cc', 'engine/merger.cc',
   'engine/partition_sizes.cc', 'engine/shard_data.cc', 'engine/size_sample.cc', 'engine/snapshots.cc',
+  'engine/stored_sizes.cc',
   'engine/shard_trees.cc', 'engine/shard_values.cc', 'engine/store_health.cc', 'engine/store_recovery.cc',
   'engine/summary_walks.cc', 'engine/table_room.cc', 'engine/value_upkeep.cc',
   'engine/failed_disk.cc', 'engine/hidden_ranges.cc', 'engine/partition_drops.cc',

@@ -6,10 +6,9 @@
 #include <span>
 #include <utility>
 
-#include "base/codec.h"
-#include "base/hash.h"
 #include "base/limits.h"
 #include "storage/engine/size_limits.h"
+#include "storage/engine/stored_sizes.h"
 #include "storage/runs/run_file.h"
 
 namespace coterie {
@@ -18,7 +17,6 @@ namespace {
 /// The usual size of the reference that the table holds in place of a large value.
 constexpr std::size_t usual_reference_bytes = 64;
 constexpr BytesView sizes_key = "store/sizes";
-constexpr std::uint8_t sizes_format = 1;
 
 /// Returns `bytes * part / whole` without an overflow, or 0 if `whole` is 0.
 std::uint64_t share_of_bytes(std::uint64_t bytes, std::uint64_t part, std::uint64_t whole) {
@@ -53,20 +51,12 @@ void PartitionSizes::stop() {
 void PartitionSizes::load() {
   const auto stored = parts_.table.get(Space::meta, sizes_key);
   if (!stored || !*stored) return;
-  ByteReader reader(**stored);
-  if (reader.u8() != sizes_format) return;
-  const std::uint64_t checksum = reader.u64();
-  const BytesView body = reader.raw(reader.left());
-  if (checksum != hash64(body)) return;
-  for (ByteReader rows(body); rows.ok() && rows.left() > 0;) {
-    const std::uint64_t partition = rows.varint();
-    const Entries known{.records = rows.varint(), .bytes = rows.varint()};
-    const std::uint64_t changes = rows.varint();
-    if (!rows.ok() || partition >= tallies_.size()) return;
+  for (const auto& [partition, known, bytes, changes] : decode_sizes(**stored)) {
+    if (partition >= tallies_.size()) return;
     const auto records = data_.root_of(PartitionId{static_cast<std::uint32_t>(partition)}).records;
-    const auto [fewer, more] = std::minmax(records, known.records);
+    const auto [fewer, more] = std::minmax(records, known);
     if (more - fewer > fewer / limits::size_stale_share) continue;
-    tallies_[partition] = {.known = {records, share_of_bytes(known.bytes, records, known.records)},
+    tallies_[partition] = {.known = {records, share_of_bytes(bytes, records, known)},
                            .changes = changes + more - fewer,
                            .sampled_at = parts_.clock.now()};
   }
@@ -74,23 +64,17 @@ void PartitionSizes::load() {
 
 std::optional<Write> PartitionSizes::take_note() {
   if (!std::exchange(is_changed_, false)) return std::nullopt;
-  Bytes body;
-  ByteWriter rows(body);
+  std::vector<StoredSize> sizes;
   for (PartitionId partition{0}; partition.value < tallies_.size(); ++partition.value) {
     const Tally& tally = tallies_[partition.value];
     const std::uint64_t records = std::min(data_.root_of(partition).records, tally.known.records);
     if (records == 0) continue;
-    rows.varint(partition.value);
-    rows.varint(records);
-    rows.varint(share_of_bytes(tally.known.bytes, records, tally.known.records));
-    rows.varint(tally.changes);
+    sizes.push_back({.partition = partition.value,
+                     .records = records,
+                     .bytes = share_of_bytes(tally.known.bytes, records, tally.known.records),
+                     .changes = tally.changes});
   }
-  Write note{.space = Space::meta, .key = Bytes(sizes_key), .value = Bytes()};
-  ByteWriter writer(*note.value);
-  writer.u8(sizes_format);
-  writer.u64(hash64(body));
-  writer.raw(body);
-  return note;
+  return Write{.space = Space::meta, .key = Bytes(sizes_key), .value = encode_sizes(sizes)};
 }
 
 bool PartitionSizes::is_large(BytesView stored) const {

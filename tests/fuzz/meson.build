@@ -14,10 +14,13 @@ values_counted = not get_option('fuzz') ? [] : declare_dependency(link_args: fir
     '../../node/ports/redis/lua/structs.cc'))
 notes_counted = declare_dependency(
   sources: files('../../node/feed/note_format.cc', '../../tools/coterie/collect/log_cursor.cc'))
+slices_counted = declare_dependency(
+  sources: files('../../node/shard/copies/bucket_slices.cc', '../../node/shard/copies/purge_schedule.cc'))
 fuzz_targets = [
   ['acceptor', [ring]],
   ['backup', [wire]],
   ['backup_file', [backup]],
+  ['checkpoint_notes', [replica, ring, storage_fakes, slices_counted]],
   ['codec', [base]],
   ['context', [storage]],
   ['epoch', [ring]],
