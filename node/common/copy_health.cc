@@ -61,6 +61,9 @@ MarkedCopies copies_where(const RingView& view, bool (*is_wanted)(const CopyHeal
   const std::uint32_t partitions = view.epoch->partitions();
   MarkedCopies out;
   for (const PeerView& peer : view.peers) {
+    const bool are_all_alike = peer.meta.unsure.empty() && peer.meta.without_votes.empty() &&
+                               worst_disk(peer.meta) == CopyTrouble::none;
+    if (are_all_alike && !is_wanted(copy_health(peer.meta, true, {}, partitions))) continue;
     // mark_partitions() would let the partitions of different shards share a bit.
     Bytes marks(partitions / 8, '\0');
     for (std::uint32_t p = 0; p < partitions; ++p) {

@@ -107,7 +107,7 @@ bool Cleanup::step(bool is_urgent) {
   in_flight_ += pending();
   for (Remover::Removal& removal : std::exchange(due_, {})) remover_->start(std::move(removal));
   for (const Bytes& key : std::exchange(to_shrink_, {})) shrink(key);
-  return read > 0 || walk_.is_in_partition() || in_flight_ > 0;
+  return read > 0 || walk_.is_in_partition() || (walks && walk_.is_searching()) || in_flight_ > 0;
 }
 
 bool Cleanup::may_have_work() const {
@@ -142,6 +142,10 @@ void Cleanup::shrink(const Bytes& key) {
     // The shard reports the errors of the store, and the scrub finds damaged records.
     (void)shard_.purges().drop_expired_values(kept, shard_.clock().passed());
   }));
+}
+
+std::size_t Cleanup::tries_a_step() const {
+  return limits::cleanup_pairs_a_step / std::max<std::size_t>(buckets_.size(), 1);
 }
 
 bool Cleanup::enter(PartitionId partition) {

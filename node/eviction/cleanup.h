@@ -45,6 +45,7 @@ class Cleanup final : private Walk::Visitor {
   };
 
   [[nodiscard]] bool enter(PartitionId partition) override;
+  [[nodiscard]] std::size_t tries_a_step() const override;
   [[nodiscard]] std::optional<std::vector<KeyRange>> ranges(PartitionId partition) override;
   [[nodiscard]] bool visit(PartitionId partition, BytesView key, BytesView record) override;
   void leave(PartitionId partition, bool is_whole) override;

@@ -153,13 +153,10 @@ void Evictor::delay(const Write& write, Instant until, std::move_only_function<v
 
 std::uint64_t Evictor::leftover_bytes() const {
   const ShardCounts* counts = shard_.store().counts();
-  const Epoch& epoch = *shard_.view().epoch;
+  if (counts == nullptr) return 0;
   std::uint64_t bytes = 0;
-  for (PartitionId at; counts != nullptr && at.value < epoch.partitions(); ++at.value) {
-    for (const ShardCounts::Row& row : counts->rows(at)) {
-      const Bucket* bucket = epoch.bucket(row.bucket);
-      if (bucket != nullptr && row.sum.flushes < bucket->flushes) bytes += row.sum.counts.bytes;
-    }
+  for (const Bucket& bucket : shard_.view().epoch->buckets()) {
+    bytes += counts->of_shard(bucket.id, bucket.flushes).leftovers.bytes;
   }
   return bytes;
 }

@@ -67,6 +67,8 @@ inline constexpr std::size_t cleanup_records_a_find = 16;
 /// This is the number of such visits in a row after which the cleanup reads the whole partition to
 /// find the true first expiry.
 inline constexpr unsigned cleanup_vain_visits = 16;
+/// One step of the search for work tries at most this many pairs of a bucket and a partition.
+inline constexpr std::size_t cleanup_pairs_a_step = 65'536;
 /// A cleanup begins when a bucket has not been flushed for the first time, or after the second.
 inline constexpr auto cleanup_after_flush = std::chrono::seconds(1);
 inline constexpr auto cleanup_after_flush_most = std::chrono::seconds(30);

@@ -21,6 +21,7 @@ void Walk::set_partitions(const std::vector<PartitionId>& partitions) {
 
 std::size_t Walk::step(std::size_t records) {
   records_left_ = records;
+  tries_left_ = visitor_.tries_a_step();
   is_paused_ = false;
   while (records_left_ > 0 && !is_paused_ && !walker_.is_reading_ahead() &&
          (partition_ || enter_next())) {
@@ -35,17 +36,21 @@ std::size_t Walk::step(std::size_t records) {
 
 bool Walk::enter_next() {
   const Instant now = shard_.clock().now();
-  for (std::size_t tries = 0; tries < stops_.size(); ++tries) {
+  for (; vain_tries_ < stops_.size(); ++vain_tries_) {
+    if (tries_left_ == 0) return false;
+    --tries_left_;
     Stop& stop = stops_[next_stop_++ % stops_.size()];
     if (now < stop.not_before || !visitor_.enter(stop.partition)) continue;
     stop.not_before = now + limits::eviction_revisit;
     partition_ = stop.partition;
+    vain_tries_ = 0;
     auto ranges = visitor_.ranges(stop.partition);
     unread_ = ranges ? *std::move(ranges)
                      : std::vector{range_of(stop.partition, shard_.view().epoch->partitions())};
     std::ranges::reverse(unread_);
     return true;
   }
+  vain_tries_ = 0;
   return false;
 }
 

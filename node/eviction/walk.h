@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <vector>
 
@@ -31,6 +32,8 @@ class Walk {
     virtual ~Visitor() = default;
     /// Returns false to skip the partition.
     [[nodiscard]] virtual bool enter(PartitionId partition) = 0;
+    /// Returns how many partitions one step may try.
+    [[nodiscard]] virtual std::size_t tries_a_step() const { return SIZE_MAX; }
     /// Is called after enter(). Returns the ranges to read, in ascending order, or nullopt for the
     /// whole partition.
     [[nodiscard]] virtual std::optional<std::vector<KeyRange>> ranges(PartitionId /*partition*/) {
@@ -53,6 +56,8 @@ class Walk {
   /// within limits::eviction_revisit.
   std::size_t step(std::size_t records);
   [[nodiscard]] bool is_in_partition() const { return partition_.has_value(); }
+  /// Returns true if the last step has ended before it had tried all partitions.
+  [[nodiscard]] bool is_searching() const { return vain_tries_ > 0; }
 
  private:
   struct Stop {
@@ -69,6 +74,8 @@ class Walk {
   Visitor& visitor_;
   std::vector<Stop> stops_;
   std::size_t next_stop_ = 0;
+  std::size_t tries_left_ = 0;  // in this step
+  std::size_t vain_tries_ = 0;  // since the last entered partition, or the last whole round
   std::optional<PartitionId> partition_;
   std::vector<KeyRange> unread_;  // of that partition; the last one is read next
   std::size_t records_left_ = 0;  // in this step

@@ -691,9 +691,13 @@ std::vector<PartitionBytes> Shard::partition_bytes() const {
   });
   const ShardCounts* counts = env_.store.counts();
   if (counts == nullptr) return out;
-  for (PartitionBytes& each : out) {
-    for (const ShardCounts::Row& row : counts->rows(each.partition)) {
-      each.bytes += counts->index_share(row.bucket, row.sum.counts.bytes);
+  for (const Bucket& bucket : view_->epoch->buckets()) {
+    if (bucket.indexes.empty()) continue;
+    for (PartitionBytes& each : out) {
+      for (const ShardCounts::Row& row : std::ranges::equal_range(
+               counts->rows(each.partition), bucket.id, {}, &ShardCounts::Row::bucket)) {
+        each.bytes += counts->index_share(row.bucket, row.sum.counts.bytes);
+      }
     }
   }
   return out;

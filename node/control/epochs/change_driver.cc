@@ -52,6 +52,7 @@ std::string in_partitions(std::size_t count) {
 
 void ChangeDriver::on_epoch(std::shared_ptr<const Epoch> epoch) {
   epoch_ = std::move(epoch);
+  smallest_ = transition::smallest_quorums(*epoch_);
   changes_.clear();
   for (const Change& change : epoch_->changes()) {
     auto& moving = changes_[change.id];
@@ -111,8 +112,7 @@ transition::Evidence ChangeDriver::evidence(const Change& change, PartitionId pa
 
 transition::Missing ChangeDriver::missing(const Change& change, Step step,
                                           PartitionId partition) const {
-  return missing_for(step, epoch_->at(partition), evidence(change, partition),
-                     transition::smallest_quorums(*epoch_));
+  return missing_for(step, epoch_->at(partition), evidence(change, partition), smallest_);
 }
 
 /// Finds out which partitions are ready for the next stage of their change, and removes them from

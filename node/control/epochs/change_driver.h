@@ -95,6 +95,7 @@ class ChangeDriver {
                                             PartitionId partition) const;
 
   std::shared_ptr<const Epoch> epoch_;
+  transition::SmallestQuorums smallest_;  // of that epoch
   // What each node has reported about the partitions whose owners are changing.
   std::map<PartitionId, std::map<NodeId, Known>> known_;
   std::map<std::uint64_t, Moving> changes_;

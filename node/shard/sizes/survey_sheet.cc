@@ -27,10 +27,15 @@ Doubt doubt_of(const Weight& living, std::uint64_t now_ms) {
 void write_rows(ByteWriter& writer, PartitionId partition, std::span<const AskedBucket> asked,
                 const ShardCounts& counts, std::uint64_t now_ms) {
   BucketId last;
-  for (const ShardCounts::Row& row : counts.rows(partition)) {
+  const auto rows = counts.rows(partition);
+  const BucketId first = asked.empty() ? BucketId() : asked.front().id;
+  for (auto at = std::ranges::lower_bound(rows, first, {}, &ShardCounts::Row::bucket);
+       at != rows.end(); ++at) {
+    const ShardCounts::Row& row = *at;
     if (std::exchange(last, row.bucket) == row.bucket) continue;
     const auto bucket = std::ranges::lower_bound(asked, row.bucket, {}, &AskedBucket::id);
-    if (bucket == asked.end() || bucket->id != row.bucket) continue;
+    if (bucket == asked.end()) break;
+    if (bucket->id != row.bucket) continue;
     const Weight living = counts.of(partition, row.bucket, bucket->flushes).living;
     const RecordCounts& sum = living.counts;
     writer.varint(bucket->index + 1);

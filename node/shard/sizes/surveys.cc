@@ -21,6 +21,39 @@ Surveys::~Surveys() {
 }
 
 void Surveys::ask(std::span<const BucketId> buckets, Done done) {
+  if (buckets.size() <= buckets_a_question()) return ask_once(buckets, std::move(done));
+  ask_next(std::make_shared<Divided>(
+      Divided{.unasked = {buckets.begin(), buckets.end()}, .done = std::move(done)}));
+}
+
+std::size_t Surveys::buckets_a_question() const {
+  return std::max<std::size_t>(limits::survey_pairs / view_->epoch->partitions(), 1);
+}
+
+void Surveys::ask_next(const std::shared_ptr<Divided>& survey) {
+  if (survey->running < limits::survey_questions_in_flight) ask_part(survey);
+  if (survey->unasked.empty()) return;
+  parts_.timers.start(limits::survey_question_pause,
+                      lifeline_.guard([this, survey] { ask_next(survey); }));
+}
+
+void Surveys::ask_part(const std::shared_ptr<Divided>& survey) {
+  const std::size_t count = std::min(survey->unasked.size(), buckets_a_question());
+  ++survey->running;
+  ask_once(std::span(survey->unasked).last(count), [survey](std::vector<BucketCount> counts) {
+    for (BucketCount& each : counts) {
+      // A question for a single bucket keeps its partitions, which take much memory.
+      if (!each.is_changing) each.partitions = std::vector<PartitionCount>();
+      survey->counts.push_back(std::move(each));
+    }
+    if (--survey->running > 0 || !survey->unasked.empty()) return;
+    std::ranges::sort(survey->counts, {}, &BucketCount::bucket);
+    survey->done(std::move(survey->counts));
+  });
+  survey->unasked.resize(survey->unasked.size() - count);
+}
+
+void Surveys::ask_once(std::span<const BucketId> buckets, Done done) {
   const std::uint64_t id = ++last_id_;
   Running& running =
       running_.emplace(id, Running{.sheet = {view_->epoch, buckets}, .done = std::move(done)})

@@ -41,7 +41,8 @@ class Surveys {
 
   void set_view(std::shared_ptr<const RingView> view) { view_ = std::move(view); }
   /// Begins a survey. `done` gets the counts in the order of the bucket ids, within
-  /// limits::survey_patience and never during this call. It lacks the unknown buckets.
+  /// limits::survey_patience of the last question, and never during this call. It lacks the unknown
+  /// buckets.
   void ask(std::span<const BucketId> buckets, Done done);
   /// Tells all shards that a bucket has become full. The message is a survey of no bucket.
   void alert() {
@@ -58,6 +59,18 @@ class Surveys {
     TimerId timer = {};
   };
 
+  /// A survey that needs several questions.
+  struct Divided {
+    std::vector<BucketId> unasked;
+    Done done;
+    std::size_t running = 0;
+    std::vector<BucketCount> counts = {};
+  };
+
+  [[nodiscard]] std::size_t buckets_a_question() const;
+  void ask_next(const std::shared_ptr<Divided>& survey);
+  void ask_part(const std::shared_ptr<Divided>& survey);
+  void ask_once(std::span<const BucketId> buckets, Done done);
   [[nodiscard]] Bytes answer(BytesView question);
   [[nodiscard]] std::vector<ShardCalls::Target> remote_shards() const;
   void take(std::uint64_t id, NodeId from, BytesView answer);

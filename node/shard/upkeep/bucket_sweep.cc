@@ -19,6 +19,7 @@ constexpr std::uint8_t sweep_format = 1;
 /// One step reads at most this many records, in this many ranges.
 constexpr std::size_t sweep_records = 256;
 constexpr std::size_t sweep_ranges = 16;
+constexpr std::size_t sweep_partitions = 64;
 
 /// Returns the number of deleted buckets. Bucket ids are assigned consecutively, so each id that is
 /// missing from the epoch belongs to a deleted bucket.
@@ -78,9 +79,13 @@ BucketSweep::Pages BucketSweep::next_pages() const {
   }
   const std::uint32_t partitions = epoch_->partitions();
   Pages out{.ranges = {}, .next_key = progress_.next_key};
-  for (PartitionId at = epoch_->partition(token_of_bound(out.next_key)); at.value < partitions;
-       ++at.value) {
+  const PartitionId first = epoch_->partition(token_of_bound(out.next_key));
+  for (PartitionId at = first; at.value < partitions; ++at.value) {
     KeyRange range = range_of(at, partitions);
+    if (at.value - first.value == sweep_partitions) {
+      out.next_key = std::move(range.from);
+      return out;
+    }
     range.from = std::max(range.from, out.next_key);
     for (auto& [keys, share] : parts_.writer.slices().buckets().stretches(at, range, deleted())) {
       out.next_key = keys.to;

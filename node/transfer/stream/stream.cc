@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 #include <span>
 #include <utility>
 
@@ -68,8 +69,10 @@ void Streams::on_view(std::shared_ptr<const Epoch> epoch) {
     if (!goes_on) ended.push_back(partition);
   }
   for (const auto partition : ended) end(partition);
+  const auto marked = env_.store.status().damaged;
+  const std::set<PartitionId> damaged(marked.begin(), marked.end());
   for (const auto& [partition, change] : wanted) {
-    if (!incoming_.contains(partition)) add(partition, *change);
+    if (!incoming_.contains(partition)) add(partition, *change, damaged.contains(partition));
     auto& incoming = incoming_.at(partition);
     // If the change of owners has just been paused, close the stream. Any reply still in flight is
     // then ignored.
@@ -88,7 +91,7 @@ void Streams::on_view(std::shared_ptr<const Epoch> epoch) {
   run();
 }
 
-void Streams::add(PartitionId partition, const Change& change) {
+void Streams::add(PartitionId partition, const Change& change, bool is_damaged) {
   const auto configuration = epoch_->at(partition);
   auto& incoming = incoming_[partition];
   incoming.change = change.id;
@@ -96,9 +99,7 @@ void Streams::add(PartitionId partition, const Change& change) {
   incoming.displaced = transition::first_source(configuration, options_.self);
   // If the log is damaged, records received earlier may have been lost, so the stream restarts from
   // the beginning.
-  const auto damaged = env_.store.status().damaged;
   const auto filling = env_.port.filling(partition);
-  const bool is_damaged = std::ranges::count(damaged, partition) != 0;
   const bool stays = epoch_->owns(options_.self, partition);
   const bool may_know = (stays || (filling && !filling->began_empty)) && !is_damaged;
   for (const NodeId owner : configuration.old_owners) {

@@ -118,7 +118,7 @@ class Streams {
   using Entry = std::map<PartitionId, Incoming>::value_type;
 
   void load();
-  void add(PartitionId partition, const Change& change);
+  void add(PartitionId partition, const Change& change, bool is_damaged);
   void end(PartitionId partition);
 
   void run();

@@ -8,10 +8,12 @@
 #include <vector>
 
 #include "base/text/byte_sizes.h"
+#include "node/shard/sizes/limits.h"
 #include "node/shard/sizes/survey_sheet.h"
 #include "ring/bucket_entries.h"
 #include "storage/records/key.h"
 #include "tests/unit/node/samples.h"
+#include "tests/unit/node/shard/shard_world.h"
 
 namespace coterie::sizes::sizes_test {
 namespace {
@@ -104,6 +106,25 @@ TEST_CASE("a survey ignores a truncated answer") {
     sheet.add(world.owner(0), answer.substr(0, size));
     CHECK(sheet.result().at(0).keys == 0);
   }
+}
+
+TEST_CASE("a survey of many buckets asks for a few at a time, and has one result") {
+  EpochContents contents = sample_epoch(1, 1024)->contents();
+  std::vector<BucketId> all{BucketId{1}, BucketId{2}};
+  for (std::uint32_t id = 3; id <= 100; ++id) {
+    contents.buckets.push_back(contents.buckets.front());
+    contents.buckets.back().id = all.emplace_back(BucketId{id});
+    contents.buckets.back().name = "tenant" + std::to_string(id);
+  }
+  ShardWorld world(std::make_shared<const Epoch>(Epoch::make(contents).value()));
+  std::vector<std::vector<BucketCount>> results;
+  world.shard.sizes().surveys().ask(all,
+                                    [&](auto counts) { results.push_back(std::move(counts)); });
+  world.timers.advance(3 * limits::survey_question_pause);
+  CHECK(results.empty());
+  for (int step = 0; step < 10; ++step) world.timers.advance(limits::survey_question_pause);
+  REQUIRE(results.size() == 1);
+  CHECK(std::ranges::equal(results.front(), all, {}, &BucketCount::bucket));
 }
 
 TEST_CASE("sizes are read and written with their units") {
