@@ -12,6 +12,7 @@ namespace {
 
 constexpr int bits_a_level = 4;
 constexpr int token_bits = 64;
+constexpr std::size_t word_bits = 64;
 
 std::size_t cells_at(unsigned level) {
   return std::size_t{1} << (bits_a_level * level);
@@ -47,8 +48,9 @@ PartitionTree::PartitionTree(PartitionId partition, std::uint32_t partitions, un
     : partition_(partition),
       partition_bits_(std::countr_zero(partitions)),
       depth_(depth),
+      middle_(cells_at(middle_level())),
       leaves_(cells_at(depth)),
-      changed_(cells_at(depth)) {
+      changed_((cells_at(depth) + word_bits - 1) / word_bits) {
   check(std::has_single_bit(partitions) && partition.value < partitions,
         "a partition is one of a power of two");
   check(depth <= tree_depth_most && shift_at(partition_bits_, depth) >= 0,
@@ -65,36 +67,53 @@ std::size_t PartitionTree::leaf_of(Token token) const {
 void PartitionTree::change(Token token, std::uint64_t old_hash, std::uint64_t new_hash) {
   if (old_hash == new_hash) return;
   const std::size_t index = leaf_of(token);
-  for (TreeCell* cell : {&leaves_[index], &root_}) {
+  for (TreeCell* cell : {&leaves_[index], &middle_above(index), &root_}) {
     cell->hash ^= old_hash ^ new_hash;
     // The cell's record count may be too low if it came from a damaged disk, so do not go below 0.
     if (old_hash != 0 && cell->records > 0) --cell->records;
     if (new_hash != 0) ++cell->records;
   }
-  changed_[index] = true;
+  mark_changed(index);
+}
+
+TreeCell& PartitionTree::middle_above(std::size_t leaf) {
+  return middle_[leaf >> bits_a_level * (depth_ - middle_level())];
+}
+
+void PartitionTree::mark_changed(std::size_t leaf) {
+  changed_[leaf / word_bits] |= std::uint64_t{1} << leaf % word_bits;
   is_changed_ = true;
 }
 
 void PartitionTree::restore_leaf(std::size_t index, const TreeCell& cell) {
   check(index < leaves_.size(), "a leaf is one of the tree's");
   TreeCell& leaf = leaves_[index];
-  root_.hash ^= leaf.hash ^ cell.hash;
-  root_.records += cell.records - leaf.records;
+  for (TreeCell* above : {&middle_above(index), &root_}) {
+    *above += {.hash = leaf.hash ^ cell.hash, .records = cell.records - leaf.records};
+  }
   leaf = cell;
 }
 
 void PartitionTree::replace_leaf(std::size_t index, const TreeCell& cell) {
   restore_leaf(index, cell);
-  changed_[index] = true;
-  is_changed_ = true;
+  mark_changed(index);
 }
 
 std::vector<TreeCell> PartitionTree::level(unsigned level) const {
   check(level <= depth_, "a level is within the tree");
   std::vector<TreeCell> cells(cells_at(level));
-  const unsigned below = bits_a_level * (depth_ - level);
-  for (std::size_t i = 0; i < leaves_.size(); ++i) cells[i >> below] += leaves_[i];
+  for (std::size_t i = 0; i < cells.size(); ++i) cells[i] = cell(level, i);
   return cells;
+}
+
+TreeCell PartitionTree::cell(unsigned level, std::size_t index) const {
+  check(level <= depth_ && index < cells_at(level), "a cell is within the tree");
+  if (level == 0) return root_;
+  const std::span<const TreeCell> below = level <= middle_level() ? middle_ : leaves_;
+  const std::size_t count = below.size() / cells_at(level);
+  TreeCell sum;
+  for (const TreeCell& each : below.subspan(index * count, count)) sum += each;
+  return sum;
 }
 
 KeyRange PartitionTree::range_of(unsigned level, std::size_t index) const {
@@ -110,9 +129,10 @@ std::vector<std::size_t> PartitionTree::take_changed() {
   std::vector<std::size_t> out;
   if (!std::exchange(is_changed_, false)) return out;
   for (std::size_t i = 0; i < changed_.size(); ++i) {
-    if (changed_[i]) out.push_back(i);
+    for (std::uint64_t& word = changed_[i]; word != 0; word &= word - 1) {
+      out.push_back(i * word_bits + static_cast<std::size_t>(std::countr_zero(word)));
+    }
   }
-  changed_.assign(changed_.size(), false);
   return out;
 }
 

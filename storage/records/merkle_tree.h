@@ -61,6 +61,8 @@ class PartitionTree {
   [[nodiscard]] std::size_t leaves() const { return leaves_.size(); }
   /// Returns the 16^level cells of a level. Level 0 is the root; `level` is at most depth().
   [[nodiscard]] std::vector<TreeCell> level(unsigned level) const;
+  /// Returns one cell of a level. It adds up at most 256 cells, even in the deepest tree.
+  [[nodiscard]] TreeCell cell(unsigned level, std::size_t index) const;
   /// Returns the key range that a cell covers.
   [[nodiscard]] KeyRange range_of(unsigned level, std::size_t index) const;
   /// Returns the index of the leaf that covers a token.
@@ -71,12 +73,17 @@ class PartitionTree {
   [[nodiscard]] std::vector<std::size_t> take_changed();
 
  private:
+  [[nodiscard]] unsigned middle_level() const { return depth_ / 2; }
+  [[nodiscard]] TreeCell& middle_above(std::size_t leaf);
+  void mark_changed(std::size_t leaf);
+
   PartitionId partition_;
   int partition_bits_;
   unsigned depth_;
   TreeCell root_;
+  std::vector<TreeCell> middle_;  // the cells of middle_level()
   std::vector<TreeCell> leaves_;
-  std::vector<bool> changed_;
+  std::vector<std::uint64_t> changed_;  // a bit for each leaf
   bool is_changed_ = false;
 };
 

@@ -164,11 +164,11 @@ void Comparison::descend(PartitionId partition, unsigned level,
                          const std::vector<std::uint32_t>& parents,
                          const std::vector<std::uint32_t>& theirs) {
   const auto* tree = env_.store.tree(partition);
-  const auto ours = folded_level(tree, level + 1, salt_);
+  const auto ours = folded_children(tree, level, parents, salt_);
   std::vector<std::uint32_t> differing;
   for (std::size_t i = 0; i < theirs.size(); ++i) {
     const std::size_t cell = parents[i / tree_fan_out] * tree_fan_out + i % tree_fan_out;
-    if (ours[cell] != theirs[i]) differing.push_back(static_cast<std::uint32_t>(cell));
+    if (ours[i] != theirs[i]) differing.push_back(static_cast<std::uint32_t>(cell));
   }
   if (level + 1 >= common_depth(partition, open_.at(partition).their_depth)) {
     for (const auto cell : differing) add_leaf(partition, level + 1, cell);

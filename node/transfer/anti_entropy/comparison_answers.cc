@@ -25,11 +25,14 @@ wire::TreeState state_of(bool is_equal, bool is_unsure) {
 
 }  // namespace
 
-std::vector<std::uint32_t> folded_level(const PartitionTree* tree, unsigned level,
-                                        std::uint64_t salt) {
-  if (tree == nullptr) return std::vector<std::uint32_t>(std::size_t{1} << (4 * level));
-  std::vector<std::uint32_t> out;
-  for (const auto& cell : tree->level(level)) out.push_back(short_hash32(cell.hash, salt));
+std::vector<std::uint32_t> folded_children(const PartitionTree* tree, unsigned level,
+                                           const std::vector<std::uint32_t>& parents,
+                                           std::uint64_t salt) {
+  std::vector<std::uint32_t> out(parents.size() * tree_fan_out);
+  for (std::size_t i = 0; tree != nullptr && i < out.size(); ++i) {
+    const std::size_t child = parents[i / tree_fan_out] * tree_fan_out + i % tree_fan_out;
+    out[i] = short_hash32(tree->cell(level + 1, child).hash, salt);
+  }
   return out;
 }
 
@@ -107,7 +110,7 @@ Result<Bytes> ComparisonAnswers::answer(const wire::TreeRoots& message, const wi
     if (is_equal(state)) continue;
     const auto depth = static_cast<std::uint8_t>(tree == nullptr ? 0 : tree->depth());
     wire::TreeDifference difference{.place = static_cast<std::uint16_t>(i), .depth = depth};
-    if (depth > 0) difference.cells = folded_level(tree, 1, message.salt);
+    if (depth > 0) difference.cells = folded_children(tree, 0, {0}, message.salt);
     reply.differing.push_back(std::move(difference));
   }
   return wire::encode(reply, to);
@@ -118,11 +121,7 @@ Result<Bytes> ComparisonAnswers::answer(const wire::TreeCells& message, const wi
   const auto* tree = store_.tree(message.scope.partition);
   wire::TreeCellsReply reply{.depth = static_cast<std::uint8_t>(tree ? tree->depth() : 0)};
   if (message.level < reply.depth) {
-    const auto cells = folded_level(tree, message.level + 1U, message.salt);
-    for (const std::size_t parent : message.parents) {
-      const auto from = cells.begin() + static_cast<std::ptrdiff_t>(parent * tree_fan_out);
-      reply.cells.insert(reply.cells.end(), from, from + tree_fan_out);
-    }
+    reply.cells = folded_children(tree, message.level, message.parents, message.salt);
   }
   return wire::encode(reply, to);
 }

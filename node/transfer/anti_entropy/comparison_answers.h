@@ -45,10 +45,11 @@ class ComparisonAnswers {
   RepairedCopies& copies_;
 };
 
-/// Returns the cells on one level of a partition's Merkle tree, as shortened hashes. If `tree` is
-/// null, all hashes are 0. `level` must not exceed the depth of the tree.
-[[nodiscard]] std::vector<std::uint32_t> folded_level(const PartitionTree* tree, unsigned level,
-                                                      std::uint64_t salt);
+/// Returns the children of some cells of a Merkle tree, as shortened hashes. If `tree` is null, all
+/// hashes are 0. `level` is that of the parents, and must be less than the depth of the tree.
+[[nodiscard]] std::vector<std::uint32_t> folded_children(const PartitionTree* tree, unsigned level,
+                                                         const std::vector<std::uint32_t>& parents,
+                                                         std::uint64_t salt);
 
 /// Divides the entries of a range into at most limits::range_pieces pieces. All pieces have the
 /// same number of entries, but the last may have fewer. The result points into `entries`.

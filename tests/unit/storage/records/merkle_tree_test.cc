@@ -144,6 +144,22 @@ TEST_CASE("a tree kept with each change equals one rebuilt from the records") {
   }
 }
 
+TEST_CASE("each cell of a deep tree is the sum of its leaves") {
+  Random random(12);
+  PartitionTree tree(partition, partitions, 4);
+  for (int i = 0; i < 2000; ++i) {
+    tree.change(token_in(partition, random.next()), 0, random.next() | 1);
+    tree.replace_leaf(random.below(tree.leaves()), {.hash = random.next(), .records = 3});
+  }
+  for (unsigned level = 0; level <= tree.depth(); ++level) {
+    std::vector<TreeCell> cells(std::size_t{1} << 4 * level);
+    for (std::size_t leaf = 0; leaf < tree.leaves(); ++leaf) {
+      cells[leaf >> 4 * (tree.depth() - level)] += tree.leaf(leaf);
+    }
+    CHECK(tree.level(level) == cells);
+  }
+}
+
 TEST_CASE("copies of different depth compare at the lesser one") {
   Random random(11);
   Records records;
