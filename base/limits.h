@@ -93,7 +93,7 @@ inline constexpr std::size_t batch_writes = 1000;
 inline constexpr std::size_t batch_bytes = 1U << 20;
 inline constexpr std::size_t scan_page_records = 1000;
 inline constexpr std::size_t scan_page_bytes = 1U << 20;
-// A page of a walk over records ends after this many entries of the table, dead ones included.
+// A page of a walk ends after this many entries of the table, or erasures of the overlay.
 inline constexpr std::size_t walk_page_entries = 2048;
 
 inline constexpr std::size_t overlay_bytes = 64U << 20;

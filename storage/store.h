@@ -101,8 +101,8 @@ struct Wanted {
   /// A range read stops early once its values add up to this many bytes. The value that reaches the
   /// limit is included.
   std::size_t bytes = limits::range_scan_bytes;
-  /// An ascending range read gives up after this many entries of the table's files. Erased and
-  /// replaced ones count, too. Only prefetches and Store::skim_some() heed this.
+  /// A range read gives up after this many entries of the table's files. Erased and replaced ones
+  /// count, too. Only prefetches and Store::skim_some() heed this.
   std::size_t entries = SIZE_MAX;
   Detail detail = Detail::whole;
   std::shared_ptr<const PinnedTable> pinned = {};  ///< if set, this state of the table is read
@@ -307,11 +307,12 @@ class Store {
                                           BytesView to, const Visitor& visit) const {
     return scan(space, from, to, visit);
   }
-  /// Like skim() of the range of `page`, but subtracts the entries that it reads from
-  /// `page.entries`. If they are used up, it returns the key at which to go on. That key lies above
-  /// `page.key`, unless no entries were left. Otherwise it returns an empty key.
+  /// Like skim() or skim_back() of the range of `page`, but subtracts the entries that it reads
+  /// from `page.entries`. If they are used up, it returns the first key that it has not read, else
+  /// an empty key. It passes at least one key, unless no entries were left.
   [[nodiscard]] virtual Result<Bytes> skim_some(Wanted& page, const Visitor& visit) const {
-    auto done = skim(page.detail, page.space, page.key, page.to, visit);
+    auto done = page.descends ? skim_back(page.detail, page.space, page.key, page.to, visit)
+                              : skim(page.detail, page.space, page.key, page.to, visit);
     if (!done) return std::unexpected(std::move(done).error());
     return Bytes();
   }

@@ -11,9 +11,8 @@ namespace coterie {
 namespace {
 
 void limit_entries(Wanted& page) {
-  if (page.space == Space::records && !is_planted("endless pages")) {
-    page.entries = std::min(page.entries, limits::walk_page_entries);
-  }
+  if (is_planted("endless pages")) return;
+  page.entries = std::min(page.entries, limits::walk_page_entries);
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -14,6 +15,14 @@
 #include "base/lifeline.h"
 #include "storage/store.h"
 
+namespace coterie::limits {
+
+/// A page of a client's scan, of a query or of a comparison ends after this many entries of the
+/// table, dead ones included.
+inline constexpr std::size_t range_scan_entries = 16'384;
+
+}  // namespace coterie::limits
+
 namespace coterie {
 
 /// A visitor's answer to an entry of a page.
@@ -26,9 +35,9 @@ enum class Visit : std::uint8_t {
 using PageVisitor = std::function<Visit(BytesView key, BytesView value)>;
 
 /// Visits the first entries of a range in ascending order. `page.records`, which must not be 0, and
-/// `page.bytes` are the budget. The entry that uses it up is the last one that is read. In
-/// Space::records, a page also ends after limits::walk_page_entries entries of the table. Erased
-/// keys count, too. So a page may be empty although more records follow.
+/// `page.bytes` are the budget. The entry that uses it up is the last one that is read. A
+/// page also ends after limits::walk_page_entries entries of the table. Erased keys count, too. So
+/// a page may be empty although more records follow.
 ///
 /// Returns the key at which the next page begins, or an empty key if the range has ended. Later
 /// pages see all writes from that key on, and none before it. Errors: those of the store; the

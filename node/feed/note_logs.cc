@@ -374,6 +374,7 @@ Result<bool> NoteLogs::erase_ended() {
   const auto rest = walk_page(store_, notes_from(next, limits::batch_writes), take);
   if (!rest) return std::unexpected(rest.error());
   if (auto done = store_.append(writes); !done) return std::unexpected(done.error());
+  if (writes.empty() && !rest->empty()) next.number = name_in(*rest).number;
   ended_.back() = next;
   if (rest->empty()) ended_.pop_back();
   return true;

@@ -8,6 +8,7 @@
 
 #include "base/codec.h"
 #include "base/planted.h"
+#include "storage/walker.h"
 
 namespace coterie::index {
 namespace {
@@ -120,11 +121,16 @@ Counts KeptIndex::counts_of(BytesView stored_key, const Terms& terms) const {
 
 Result<void> KeptIndex::read(const Store& store, const wire::IndexScan& scan, Page& out) const {
   std::size_t passed = 0;
+  Wanted part{
+      .space = Space::hints, .entries = limits::range_scan_entries, .descends = scan.descends};
   for (std::size_t i = 0; i < scan.ranges.size() && out.reply.next.empty(); ++i) {
     const StoredRange range =
         stored_range(*this, scan, scan.ranges[scan.descends ? scan.ranges.size() - 1 - i : i]);
+    const auto position_of = [&range](BytesView key) {
+      return Bytes(range.term).append(key.substr(range.head_bytes));
+    };
     const auto visit = [&](BytesView key, BytesView value) {
-      Bytes position = Bytes(range.term).append(key.substr(range.head_bytes));
+      Bytes position = position_of(key);
       if (out.reply.entries.size() == entries_asked(scan) ||
           passed == limits::query_passed_entries) {
         out.reply.next = out.bytes.emplace_back(std::move(position));
@@ -138,11 +144,13 @@ Result<void> KeptIndex::read(const Store& store, const wire::IndexScan& scan, Pa
       ++passed;
       return true;
     };
-    const auto& [from, to] = range.keys;
-    if (from >= to) continue;
-    auto done = scan.descends ? store.skim_back(Detail::whole, Space::hints, from, to, visit)
-                              : store.scan(Space::hints, from, to, visit);
-    if (!done || out.has_met_damage) return done;
+    part.key = range.keys.from;
+    part.to = range.keys.to;
+    if (part.key >= part.to) continue;
+    const auto unread = store.skim_some(part, visit);
+    if (!unread) return std::unexpected(unread.error());
+    if (out.has_met_damage) return {};
+    if (!unread->empty()) out.reply.next = out.bytes.emplace_back(position_of(*unread));
   }
   const std::size_t most = out.reply.entries.size() + limits::query_wide_records;
   const KeyRange wide = wide_keys(*this, scan);
@@ -167,6 +175,7 @@ std::vector<Wanted> KeptIndex::wanted_by(const wire::IndexScan& scan) const {
                    .key = std::move(keys.from),
                    .to = std::move(keys.to),
                    .records = entries + 1,
+                   .entries = limits::range_scan_entries,
                    .descends = descends,
                    .bucket = scan.bucket});
   };

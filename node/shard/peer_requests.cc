@@ -12,17 +12,12 @@
 #include "base/wire/peer_errors.h"
 #include "node/coordinator/common/memory_gauge.h"
 #include "node/shard/copies/key_bucket.h"
+#include "node/transfer/anti_entropy/range_contents.h"
 
 namespace coterie {
 namespace {
 
 using WantedRecords = std::vector<Wanted>;
-
-Wanted range_wanted(BytesView from, BytesView to, std::size_t records, std::size_t bytes,
-                    Detail detail = Detail::whole) {
-  return {
-      .key = Bytes(from), .to = Bytes(to), .records = records, .bytes = bytes, .detail = detail};
-}
 
 template <class Entries>
 WantedRecords all_wanted(const Entries& entries) {
@@ -63,12 +58,10 @@ WantedRecords wanted_by(const wire::ReplicaInspect& message, std::uint32_t /*par
   return {{.key = Bytes(message.key)}};
 }
 WantedRecords wanted_by(const wire::RangeDigests& message, std::uint32_t /*partitions*/) {
-  return {range_wanted(message.from, message.to, limits::range_scan_records + 1,
-                       limits::range_scan_bytes, Detail::outline)};
+  return {transfer::wanted_for_range(message.from, message.to, {})};
 }
 WantedRecords wanted_by(const wire::RangePieces& message, std::uint32_t /*partitions*/) {
-  return {range_wanted(message.from, message.to, limits::range_scan_records + 1,
-                       limits::range_scan_bytes, Detail::outline)};
+  return {transfer::wanted_for_range(message.from, message.to, {})};
 }
 WantedRecords wanted_by(const wire::ReplicaRecords& message, std::uint32_t /*partitions*/) {
   return all_wanted(message.wanted);

@@ -12,24 +12,36 @@
 namespace coterie {
 namespace {
 
-/// Shows the entries of a table in ascending order, until a budget is used up.
+/// Shows the entries of a table until a budget is used up. The erasures of the overlays have a
+/// second budget of the same size.
 class TableWithBudget final : public TableView {
  public:
-  TableWithBudget(const Table& table, std::size_t& entries) : table_(table), entries_(entries) {}
+  TableWithBudget(const Table& table, std::size_t& entries)
+      : table_(table), entries_(entries), erasures_(entries) {}
 
-  Result<void> scan_in(ScanOrder /*order*/, Space space, BytesView from, BytesView to,
+  Result<void> scan_in(ScanOrder order, Space space, BytesView from, BytesView to,
                        const Store::Visitor& visit) const override {
     if (!unread_.empty()) return {};
-    auto unread = table_.scan_some(space, from, to, entries_, visit);
+    auto unread = table_.scan_some(order, space, from, to, entries_, visit);
     if (!unread) return std::unexpected(std::move(unread).error());
-    unread_ = *std::move(unread);
+    if (!unread->empty()) unread_ = *std::move(unread);
     return {};
   }
   BytesView unread() const override { return unread_; }
+  bool may_pass(BytesView key) const override {
+    if (erasures_ == 0) {
+      unread_ = key;
+      return false;
+    }
+    --erasures_;
+    return true;
+  }
+  [[nodiscard]] std::size_t left() const { return std::min(entries_, erasures_); }
 
  private:
   const Table& table_;
   std::size_t& entries_;
+  mutable std::size_t erasures_;
   mutable Bytes unread_;
 };
 
@@ -103,12 +115,22 @@ Result<Bytes> ShardData::scan_some(Wanted& page, const Store::Visitor& visit) co
   bool goes_on = true;
   // When the table has ended early, the entries of the overlays must end at the same key.
   const auto pass_on = [&](BytesView key, BytesView value) {
-    return (table.unread().empty() || key < table.unread()) && (goes_on = visit(key, value));
+    const BytesView unread = table.unread();
+    const bool is_read = unread.empty() || (page.descends ? key > unread : key < unread);
+    return is_read && (goes_on = visit(key, value));
   };
   auto done = scan({active_.get(), checkpointer_.frozen(), table, dropping_}, page.space, page.key,
-                   page.to, std::cref(pass_on), page.detail);
+                   page.to, std::cref(pass_on), page.detail,
+                   page.descends ? ScanOrder::descending : ScanOrder::ascending);
   if (!done) return std::unexpected(std::move(done).error());
+  page.entries = table.left();
   return Bytes(goes_on ? table.unread() : "");
+}
+
+Result<void> ShardData::scan_stored(const KeyRange& range, const Store::Visitor& visit) const {
+  std::size_t entries = limits::walk_page_entries;
+  return scan_merged(active_.get(), checkpointer_.frozen(), TableWithBudget(table_, entries),
+                     Space::records, range.from, range.to, visit);
 }
 
 Result<void> ShardData::scan_visible(const Layers& layers, BytesView from, BytesView to,

@@ -40,11 +40,9 @@ class ShardData {
   }
   /// See Store::skim_some().
   [[nodiscard]] Result<Bytes> scan_some(Wanted& page, const Store::Visitor& visit) const;
-  /// Visits records in their stored form. A large value in the table is only a reference.
-  [[nodiscard]] Result<void> scan_stored(const KeyRange& range, const Store::Visitor& visit) const {
-    return scan_merged(active_.get(), checkpointer_.frozen(), table_, Space::records, range.from,
-                       range.to, visit);
-  }
+  /// Visits records in their stored form, as far as one page of a walk reaches. A large value in
+  /// the table is only a reference.
+  [[nodiscard]] Result<void> scan_stored(const KeyRange& range, const Store::Visitor& visit) const;
   /// See scan_merged().
   struct Layers {
     const Overlay* newer = nullptr;

@@ -124,6 +124,25 @@ Result<void> MemoryStore::scan_in(ScanOrder order, Space space, BytesView from, 
   return {};
 }
 
+Result<Bytes> MemoryStore::skim_some(Wanted& page, const Visitor& visit) const {
+  if (scan_failure_) return std::unexpected(*scan_failure_);
+  const auto map = maps_.find(page.space);
+  Bytes unread;
+  if (map == maps_.end()) return unread;
+  const ScanOrder order = page.descends ? ScanOrder::descending : ScanOrder::ascending;
+  scan_map(map->second, order, page.key, page.to, [&](BytesView key, const Entry& entry) {
+    if (page.entries == 0) {
+      unread = key;
+      return false;
+    }
+    --page.entries;
+    if (!entry.value) return true;
+    ++scanned_entries_;
+    return visit(key, *entry.value);
+  });
+  return unread;
+}
+
 const PartitionTree* MemoryStore::tree(PartitionId partition) const {
   return trees_.tree(partition);
 }

@@ -75,6 +75,8 @@ class MemoryStore final : public Store {
   void set_progress_handler(std::function<void()> handler) override;
   [[nodiscard]] Result<void> scan(Space space, BytesView from, BytesView to,
                                   const Visitor& visit) const override;
+  /// Erased keys count as entries, like the markers of a real table.
+  [[nodiscard]] Result<Bytes> skim_some(Wanted& page, const Visitor& visit) const override;
   [[nodiscard]] Result<void> skim_back(Detail detail, Space space, BytesView from, BytesView to,
                                        const Visitor& visit) const override;
   [[nodiscard]] const PartitionTree* tree(PartitionId partition) const override;

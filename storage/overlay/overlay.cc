@@ -86,7 +86,8 @@ Result<void> scan_layers(const Overlay* newer, const Overlay* older, const Table
       if (entry == nullptr || (key != nullptr && comes_before<order>(*key, entry->key())))
         return false;
       const bool is_same = key != nullptr && *key == entry->key();
-      if (const auto value = entry->value()) goes_on = visit(entry->key(), *value);
+      const auto value = entry->value();
+      goes_on = value ? visit(entry->key(), *value) : table.may_pass(entry->key());
       cursor.advance();
       if (is_same) return true;
     }

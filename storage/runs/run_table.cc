@@ -345,24 +345,24 @@ Result<void> RunTable::scan_in(ScanOrder order, Space space, BytesView from, Byt
   return scan_version(*version, order, space, from, to, visit);
 }
 
-Result<Bytes> RunTable::scan_some(Space space, BytesView from, BytesView to, std::size_t& entries,
-                                  const Store::Visitor& visit) const {
+Result<Bytes> RunTable::scan_some(ScanOrder order, Space space, BytesView from, BytesView to,
+                                  std::size_t& entries, const Store::Visitor& visit) const {
   follow();
   if (auto checked = check_no_loss(space); !checked) return std::unexpected(checked.error());
   const auto version = read_;
-  return scan_some(*version, space, from, to, entries, visit);
+  return scan_some(*version, order, space, from, to, entries, visit);
 }
 
 Result<Bytes> RunTable::scan_some_apart(Space space, BytesView from, BytesView to,
                                         std::size_t& entries, const Store::Visitor& visit) const {
-  return scan_some(*folder_.current(), space, from, to, entries, visit);
+  return scan_some(*folder_.current(), ScanOrder::ascending, space, from, to, entries, visit);
 }
 
-Result<Bytes> RunTable::scan_some(const runs::Version& version, Space space, BytesView from,
-                                  BytesView to, std::size_t& entries,
+Result<Bytes> RunTable::scan_some(const runs::Version& version, ScanOrder order, Space space,
+                                  BytesView from, BytesView to, std::size_t& entries,
                                   const Store::Visitor& visit) const {
   Budget budget{.entries = entries, .unread = {}};
-  auto done = scan_version(version, ScanOrder::ascending, space, from, to, visit, &budget);
+  auto done = scan_version(version, order, space, from, to, visit, &budget);
   if (!done) return std::unexpected(std::move(done).error());
   entries = budget.entries;
   return std::move(budget.unread);

@@ -52,7 +52,7 @@ class RunTable final : public Table {
   [[nodiscard]] bool may_hold(Space space, BytesView key) const override;
   [[nodiscard]] Result<void> scan_in(ScanOrder order, Space space, BytesView from, BytesView to,
                                      const Store::Visitor& visit) const override;
-  [[nodiscard]] Result<Bytes> scan_some(Space space, BytesView from, BytesView to,
+  [[nodiscard]] Result<Bytes> scan_some(ScanOrder order, Space space, BytesView from, BytesView to,
                                         std::size_t& entries,
                                         const Store::Visitor& visit) const override;
   [[nodiscard]] Result<void> scan_apart(Space space, BytesView from, BytesView to,
@@ -102,8 +102,8 @@ class RunTable final : public Table {
                                           Space space, BytesView from, BytesView to,
                                           const Store::Visitor& visit,
                                           Budget* budget = nullptr) const;
-  [[nodiscard]] Result<Bytes> scan_some(const runs::Version& version, Space space, BytesView from,
-                                        BytesView to, std::size_t& entries,
+  [[nodiscard]] Result<Bytes> scan_some(const runs::Version& version, ScanOrder order, Space space,
+                                        BytesView from, BytesView to, std::size_t& entries,
                                         const Store::Visitor& visit) const;
   void note_dead_range(Space space, BytesView first, BytesView last) const;
   [[nodiscard]] std::unexpected<Error> on_damage(Error error) const;

@@ -2,15 +2,17 @@
 
 #include <algorithm>
 #include <deque>
+#include <functional>
 #include <tuple>
 #include <utility>
 
 namespace coterie {
+namespace {
 
-Result<Bytes> Table::scan_some_apart(Space space, BytesView from, BytesView to,
-                                     std::size_t& entries, const Store::Visitor& visit) const {
+/// Runs `scan` with a visitor that stops when `entries` are used up.
+Result<Bytes> scan_counted(const auto& scan, std::size_t& entries, const Store::Visitor& visit) {
   Bytes unread;
-  auto done = scan_apart(space, from, to, [&](BytesView key, BytesView value) {
+  auto done = scan([&](BytesView key, BytesView value) {
     if (entries == 0) {
       unread = key;
       return false;
@@ -20,6 +22,19 @@ Result<Bytes> Table::scan_some_apart(Space space, BytesView from, BytesView to,
   });
   if (!done) return std::unexpected(std::move(done).error());
   return unread;
+}
+
+}  // namespace
+
+Result<Bytes> Table::scan_some(ScanOrder order, Space space, BytesView from, BytesView to,
+                               std::size_t& entries, const Store::Visitor& visit) const {
+  return scan_counted(std::bind_front(&Table::scan_in, this, order, space, from, to), entries,
+                      visit);
+}
+
+Result<Bytes> Table::scan_some_apart(Space space, BytesView from, BytesView to,
+                                     std::size_t& entries, const Store::Visitor& visit) const {
+  return scan_counted(std::bind_front(&Table::scan_apart, this, space, from, to), entries, visit);
 }
 
 Result<void> Table::cut(std::span<const Range> ranges, std::span<const Entry> entries) {

@@ -26,9 +26,10 @@ class TableView {
                                   const Store::Visitor& visit) const {
     return scan_in(ScanOrder::ascending, space, from, to, visit);
   }
-  /// A view may end an ascending scan early. This returns the first key that it has left out, or an
-  /// empty key.
+  /// A view may end a scan early. This returns the first key that it has left out, or an empty key.
   [[nodiscard]] virtual BytesView unread() const { return {}; }
+  /// A scan asks this before it passes an erasure in an overlay. After false, `key` is unread().
+  [[nodiscard]] virtual bool may_pass(BytesView /*key*/) const { return true; }
 };
 
 /// The records of a table at one time. The table must outlive the calls of its methods.
@@ -72,13 +73,12 @@ class Table : public TableView {
   /// while another commit is running. The value that get() returns is valid until the next call to
   /// any method of this table.
   [[nodiscard]] virtual Result<std::optional<BytesView>> get(Space space, BytesView key) const = 0;
-  /// Like scan(), but stops when it has used up `entries`, dead ones included. It then returns the
-  /// first key that it has not read, else an empty key.
-  [[nodiscard]] virtual Result<Bytes> scan_some(Space space, BytesView from, BytesView to,
-                                                std::size_t& entries,
-                                                const Store::Visitor& visit) const {
-    return scan_some_apart(space, from, to, entries, visit);
-  }
+  /// Like scan_in(), but stops when it has used up `entries`, dead ones included. It then returns
+  /// the first key that it has not read, else an empty key. The default fits a table that has no
+  /// dead entries.
+  [[nodiscard]] virtual Result<Bytes> scan_some(ScanOrder order, Space space, BytesView from,
+                                                BytesView to, std::size_t& entries,
+                                                const Store::Visitor& visit) const;
   /// Keeps the state after the last commit. Call this on the loop. Errors: corrupt.
   [[nodiscard]] virtual Result<std::shared_ptr<const PinnedTable>> pin() const = 0;
   /// Returns false only if get() would find nothing. Reads only filters. Call this on the loop.
@@ -86,7 +86,7 @@ class Table : public TableView {
   /// Like scan(), but any thread may call it at any time. The visitor must not call the table.
   [[nodiscard]] virtual Result<void> scan_apart(Space space, BytesView from, BytesView to,
                                                 const Store::Visitor& visit) const = 0;
-  /// The same for scan_some(). The default fits a table that has no dead entries.
+  /// The same for an ascending scan_some().
   [[nodiscard]] virtual Result<Bytes> scan_some_apart(Space space, BytesView from, BytesView to,
                                                       std::size_t& entries,
                                                       const Store::Visitor& visit) const;

@@ -10,6 +10,7 @@
 #include "storage/records/key.h"
 #include "storage/records/record.h"
 #include "storage/records/register.h"
+#include "storage/walker.h"
 
 namespace coterie {
 namespace {
@@ -124,6 +125,9 @@ class LivingWalk {
         wanted_(page_records(asked_.limit_records)),
         steps_(scan_steps(wanted_, !scan.store.is_at_hand(Space::records, {}))),
         edge_(asked_.descends ? asked_.to : asked_.from),
+        part_{.entries = limits::range_scan_entries,
+              .detail = Detail::outline,
+              .descends = asked_.descends},
         run_{.begin = edge_},
         uses_stretches_(may_use_stretches(asked_)) {}
 
@@ -143,17 +147,23 @@ class LivingWalk {
   Result<void> read_until(BytesView end) {
     do {
       has_jumped_ = false;
-      const Bytes edge = edge_;
-      const BytesView from = asked_.descends ? asked_.from : edge;
-      const BytesView to = asked_.descends ? edge : end;
-      if (!to.empty() && from >= to) break;
-      const Store::Visitor visit = std::bind_front(&LivingWalk::visit, this);
-      const auto read =
-          asked_.descends ? scan_.store.skim_back(Detail::outline, Space::records, from, to, visit)
-                          : scan_.store.skim(Detail::outline, Space::records, from, to, visit);
-      if (!read) return read;
+      part_.key = asked_.descends ? asked_.from : edge_;
+      part_.to = asked_.descends ? edge_ : end;
+      if (!part_.to.empty() && part_.key >= part_.to) break;
+      const auto unread = scan_.store.skim_some(part_, std::bind_front(&LivingWalk::visit, this));
+      if (!unread) return std::unexpected(unread.error());
+      if (!unread->empty()) return end_with(*unread);
     } while (has_jumped_);
     return {};
+  }
+
+  /// Makes `key` the last key of the page. The key may be erased.
+  Result<void> end_with(const Bytes& key) {
+    steps_ = 1;
+    auto read = scan_.store.skim(Detail::outline, Space::records, key, key + '\0',
+                                 std::bind_front(&LivingWalk::visit, this));
+    if (!std::exchange(page_.is_truncated, true)) page_.reach = key;
+    return read;
   }
 
   /// The consecutive dead records that the walk has just skipped.
@@ -271,6 +281,7 @@ class LivingWalk {
   std::size_t wanted_;  // the living records that the page may still take
   std::size_t steps_;   // the records that the walk may still look at
   Bytes edge_;
+  Wanted part_;  // the range that the store reads next, and the entries that it may still pass
   Run run_;
   bool uses_stretches_;
   bool has_jumped_ = false;
@@ -319,6 +330,7 @@ std::vector<Wanted> wanted_for_page(Store& store, const DeadStretches& stretches
               .to = Bytes(message.to),
               .records = records + 1,
               .bytes = limits::scan_page_bytes,
+              .entries = message.takes_reach ? limits::range_scan_entries : SIZE_MAX,
               .detail = message.wants_outlines && !is_merging ? Detail::outline : Detail::whole,
               .descends = message.descends,
               .bucket = message.bucket};

@@ -20,7 +20,7 @@ struct RangeContents {
   };
   std::vector<Entry> entries;  // the keys and hashes of the records, sorted by key
   std::vector<Bytes> damaged;  // keys of records with a bad checksum
-  /// If the range has too many records, this is the key at which reading stopped. Empty if the
+  /// If the range has too many entries, this is the key at which reading stopped. Empty if the
   /// whole range was read.
   Bytes covered_to;
 };
@@ -30,9 +30,13 @@ struct RangeBounds {
   std::size_t bytes = limits::range_scan_bytes;
 };
 
+/// Describes what read_range() reads.
+[[nodiscard]] Wanted wanted_for_range(BytesView from, BytesView to, const RangeBounds& bounds);
+
 /// Returns the keys and hashes of the records in a key range. Stops early when it reaches a limit
-/// in `bounds`, but reads at least one record. An empty `range.to` means that the range has no end.
-/// Errors from the store are passed on.
+/// in `bounds`, or after limits::range_scan_entries. It passes at least one key, which may be
+/// erased. An empty `range.to` means that the range has no end. Errors from the store are passed
+/// on.
 [[nodiscard]] Result<RangeContents> read_range(const Store& store, const KeyRange& range,
                                                const RangeBounds& bounds);
 

@@ -32,7 +32,11 @@ Wanted HintBook::next_page() const {
   if (!is_counted()) return counts_.uncounted();
   const auto [target, partition] = *dropping_.begin();
   const auto [from, to] = hints_of(HintKind::strict, target, partition);
-  return {.space = Space::hints, .key = from, .to = to, .records = limits::scan_page_records};
+  const bool has_begun = dropped_to_ > from && dropped_to_ < to;
+  return {.space = Space::hints,
+          .key = has_begun ? dropped_to_ : from,
+          .to = to,
+          .records = limits::scan_page_records};
 }
 
 Result<void> HintBook::work() {
@@ -62,6 +66,7 @@ Result<void> HintBook::drop_page() {
   }
   for (const auto& erasure : erasures) counts_.subtract(target, partition, bytes_of(erasure.key));
   counters_.dropped += erasures.size();
+  dropped_to_ = *next;
   if (next->empty()) dropping_.erase(dropping_.begin());
   return {};
 }

@@ -91,6 +91,7 @@ class HintBook {
   std::size_t marks_for_hints_ = 0;
   HintCounts counts_;
   std::set<std::pair<NodeId, PartitionId>> dropping_;
+  Bytes dropped_to_;  // where the last page of a drop has ended
   Counters counters_;
 };
 

@@ -74,17 +74,21 @@ HintCounts::Tally HintCounts::of(NodeId target) const {
   return out;
 }
 
-Result<std::vector<Bytes>> HintCounts::page(NodeId target, BytesView from, std::size_t most) const {
+Result<HintCounts::Page> HintCounts::page(NodeId target, BytesView from, std::size_t most) const {
   const auto range = hints_of(kind_, target);
-  std::vector<Bytes> out;
-  const auto scanned =
-      store_.skim(Detail::key, Space::hints, from.empty() ? BytesView(range.from) : from, range.to,
-                  [&](BytesView key, BytesView /*value*/) {
-                    if (out.size() == most) return false;
-                    if (decode_hint_key(key)) out.emplace_back(key);
-                    return true;
-                  });
-  if (!scanned) return std::unexpected(scanned.error());
+  const Wanted wanted{.space = Space::hints,
+                      .key = from.empty() ? range.from : Bytes(from),
+                      .to = range.to,
+                      .records = most,
+                      .bytes = SIZE_MAX,
+                      .detail = Detail::key};
+  Page out;
+  auto next = walk_page(store_, wanted, [&out](BytesView key, BytesView /*value*/) {
+    if (decode_hint_key(key)) out.keys.emplace_back(key);
+    return Visit::go_on;
+  });
+  if (!next) return std::unexpected(std::move(next).error());
+  out.next = *std::move(next);
   return out;
 }
 

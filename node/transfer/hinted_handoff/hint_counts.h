@@ -72,10 +72,13 @@ class HintCounts {
     return all_.hints >= limits.hints || all_.bytes >= limits.bytes;
   }
 
+  struct Page {
+    std::vector<Bytes> keys;  ///< for decode_hint_key(); may be empty although more hints follow
+    Bytes next;               ///< as walk_page() returns it
+  };
   /// Returns the keys of up to `most` hints for `target`, starting at the key `from`, or at the
-  /// first hint if `from` is empty. decode_hint_key() decodes the keys. Store errors are passed on.
-  [[nodiscard]] Result<std::vector<Bytes>> page(NodeId target, BytesView from,
-                                                std::size_t most) const;
+  /// first hint if `from` is empty. Store errors are passed on.
+  [[nodiscard]] Result<Page> page(NodeId target, BytesView from, std::size_t most) const;
 
  private:
   const Store& store_;

@@ -24,6 +24,7 @@ namespace {
 /// limit, which slows handoff down.
 constexpr std::uint64_t busy_cost = 8;
 constexpr std::size_t page_hints = 256;
+constexpr std::size_t pages_a_turn = 8;
 /// The maximum number of hints that handoff examines per node in one turn of the loop.
 constexpr std::size_t hints_a_turn = 256;
 /// While clients are waiting, handoff divides its maximum number of records in flight by this
@@ -105,11 +106,14 @@ void HintReplay::replay(NodeId target, Stream& stream, Instant now) {
   const std::size_t most = is_far(target) ? far_window_ : options_.window;
   const std::size_t window =
       std::max<std::size_t>(1, env_.port.is_busy() ? most / yield_factor : most);
+  std::size_t pages_left = pages_a_turn;
   for (std::size_t step = 0; stream.in_flight.size() < window; ++step) {
     if (stream.bytes_in_flight >= limits::handoff_window_bytes) return;
     if (step == hints_a_turn) return env_.alarm.set(now);
     if (const Instant ready = throttle_.ready(now); ready > now) return env_.alarm.set(ready);
-    if (stream.queue.empty() && !fill(target, stream)) return end_pass(target, stream, now);
+    if (stream.queue.empty() && !fill(target, stream, pages_left))
+      return end_pass(target, stream, now);
+    if (stream.queue.empty()) return env_.alarm.set(now);
     send_next(target, stream, now);
     if (stream.retry_at > now) return env_.alarm.set(stream.retry_at);
   }
@@ -152,20 +156,21 @@ void HintReplay::begin_pass(Stream& stream) {
 }
 
 /// Reads the next hints for `target` into the queue. Returns false if there are no more hints to
-/// read.
-bool HintReplay::fill(NodeId target, Stream& stream) {
-  for (;;) {
+/// read. The queue stays empty if `pages_left` runs out first.
+bool HintReplay::fill(NodeId target, Stream& stream, std::size_t& pages_left) {
+  for (; pages_left > 0 && stream.queue.empty(); --pages_left) {
     const bool is_strict = stream.kind == HintKind::strict;
     const auto page = is_strict ? env_.book.counts().page(target, stream.cursor, page_hints)
                                 : env_.records.counts().page(target, stream.cursor, page_hints);
     if (!page) return false;
-    if (page->empty()) {
+    if (page->keys.empty() && page->next.empty()) {
       if (is_strict || stream.is_detour) return false;
       stream.kind = HintKind::strict;
       stream.cursor.clear();
       continue;
     }
-    for (const auto& hint : *page) {
+    if (page->keys.empty()) stream.cursor = page->next;
+    for (const auto& hint : page->keys) {
       const PartitionId partition = decode_hint_key(hint)->partition;
       if (stream.refused.contains(partition) ||
           (is_strict && env_.book.is_dropping(target, partition))) {
@@ -175,8 +180,8 @@ bool HintReplay::fill(NodeId target, Stream& stream) {
       stream.cursor = hint + '\0';
       if (!stream.in_flight.contains(hint)) stream.queue.push_back(hint);
     }
-    if (!stream.queue.empty()) return true;
   }
+  return true;
 }
 
 void HintReplay::end_pass(NodeId target, Stream& stream, Instant now) {

@@ -79,7 +79,7 @@ class HintReplay {
   void replay(NodeId target, Stream& stream, Instant now);
   [[nodiscard]] bool is_blocked(NodeId target, Stream& stream, Instant now);
   static void begin_pass(Stream& stream);
-  [[nodiscard]] bool fill(NodeId target, Stream& stream);
+  [[nodiscard]] bool fill(NodeId target, Stream& stream, std::size_t& pages_left);
   void end_pass(NodeId target, Stream& stream, Instant now);
   void send_next(NodeId target, Stream& stream, Instant now);
   [[nodiscard]] bool is_far(NodeId target) const;

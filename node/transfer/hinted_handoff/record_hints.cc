@@ -53,10 +53,10 @@ Wanted RecordHints::next_page() const {
   const auto [from, to] =
       hints_of(HintKind::record, moves_.front().target, moves_.front().partition);
   return {.space = Space::hints,
-          .key = from,
+          .key = std::max(from, moves_.front().next_key),
           .to = to,
           .records = limits::batch_writes / 2,
-          .bytes = SIZE_MAX};
+          .bytes = limits::scan_page_bytes};
 }
 
 Result<void> RecordHints::work(WallTime now) {
@@ -267,8 +267,20 @@ Result<void> RecordHints::move_page(WallTime now) {
     if (*there) counts_.subtract(move.to, move.partition, bytes_of(to_key, **there));
     if (on_erased_) on_erased_(parts.partition);
   }
-  if (next->empty()) moves_.pop_front();
+  end_move_page(*next, !hints.empty());
   return {};
+}
+
+void RecordHints::end_move_page(BytesView next_key, bool has_moved) {
+  Move& move = moves_.front();
+  move.next_key = next_key;
+  move.has_moved |= has_moved;
+  if (!next_key.empty()) return;
+  // A hint that has arrived behind the pass needs another pass.
+  const auto groups = counts_.targets().find(move.target);
+  const bool has_more =
+      groups != counts_.targets().end() && groups->second.contains(move.partition);
+  if (!std::exchange(move.has_moved, false) || !has_more) moves_.pop_front();
 }
 
 void RecordHints::drop_older_than(WallTime when) {

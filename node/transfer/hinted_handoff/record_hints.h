@@ -117,9 +117,12 @@ class RecordHints {
     NodeId target;
     PartitionId partition;
     NodeId to;
+    Bytes next_key = {};     // empty at the start of a pass
+    bool has_moved = false;  // in this pass
   };
 
   [[nodiscard]] Result<void> move_page(WallTime now);
+  void end_move_page(BytesView next_key, bool has_moved);
   [[nodiscard]] Result<Bytes> joined(BytesView key, BytesView known, const RecordHint& other) const;
 
   Store& store_;

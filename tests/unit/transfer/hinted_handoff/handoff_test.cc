@@ -40,6 +40,23 @@ TEST_CASE("a hint waits while its target is away, and is replayed and dropped wh
   CHECK(world.handoff->status().replayed == 1);
 }
 
+TEST_CASE("the replay finds a hint behind many pages of delivered ones") {
+  World world;
+  world.port.reaches[node_id(2)] = HandoffPort::Reach::away;
+  const Bytes key = world.leave();
+  for (std::size_t number = 0; number < 20 * limits::walk_page_entries; ++number) {
+    const Bytes before = Bytes(sizeof(Token), '\0') + std::to_string(number);
+    Write erasure{.space = Space::hints,
+                  .key = encode_hint_key({.target = node_id(2), .key = before})};
+    REQUIRE(world.store.append({&erasure, 1}));
+  }
+  world.port.reaches.clear();
+  world.handoff->on_view(world.epoch);
+  world.timers.advance(1s);
+  REQUIRE(world.port.sent.size() == 1);
+  CHECK(world.port.sent[0].key == key);
+}
+
 TEST_CASE("a write that is missed while the replay is under way keeps the hint") {
   World world;
   const Bytes key = world.leave();

@@ -59,8 +59,8 @@ struct World {
   Bytes only(NodeId target) {
     const auto page = hints.counts().page(target, {}, 10);
     REQUIRE(page);
-    REQUIRE(page->size() == 1);
-    return page->front();
+    REQUIRE(page->keys.size() == 1);
+    return page->keys.front();
   }
 
   MemoryStore store{16};
@@ -170,6 +170,22 @@ TEST_CASE("the hints of who is no owner any more are another's, merged with thos
   World::finish(again);
   CHECK(again.counts().of(bob).hints == 2);
   CHECK(again.counts().of(bob).bytes == world.hints.counts().of(bob).bytes);
+}
+
+TEST_CASE("large hints move in small steps, and one that arrives meanwhile moves too") {
+  World world;
+  for (const BytesView key : {"b", "c", "d", "e"}) {
+    const Bytes record = record_of(key, 1, Bytes(limits::scan_page_bytes / 2, 'v'));
+    REQUIRE(world.hints.keep({.target = alice, .partition = first, .key = key, .record = record},
+                             noon));
+  }
+  world.hints.move(alice, first, bob);
+  REQUIRE(world.hints.work(noon));
+  CHECK(world.hints.counts().of(bob).hints == 2);
+  REQUIRE(world.keep(alice, "a", 1));
+  World::finish(world.hints);
+  CHECK(world.hints.counts().of(alice).hints == 0);
+  CHECK(world.hints.counts().of(bob).hints == 5);
 }
 
 TEST_CASE("a damaged one is told of, and what comes next takes its place") {

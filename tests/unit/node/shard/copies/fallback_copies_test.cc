@@ -76,7 +76,7 @@ struct World {
   }
   Bytes only_hint() const {
     REQUIRE(hints->counts().targets().size() == 1);
-    return hints->counts().page(hints->counts().targets().begin()->first, {}, 1)->front();
+    return hints->counts().page(hints->counts().targets().begin()->first, {}, 1)->keys.front();
   }
   void forget() { hints->erase(only_hint(), transfer::RecordHints::Why::held); }
 
