@@ -56,7 +56,7 @@ class Walk {
   /// within limits::eviction_revisit.
   std::size_t step(std::size_t records);
   [[nodiscard]] bool is_in_partition() const { return partition_.has_value(); }
-  /// Returns true if the last step has ended before it had tried all partitions.
+  /// Returns true if the last step ended before it had tried all partitions.
   [[nodiscard]] bool is_searching() const { return vain_tries_ > 0; }
 
  private:
@@ -76,6 +76,7 @@ class Walk {
   std::size_t next_stop_ = 0;
   std::size_t tries_left_ = 0;  // in this step
   std::size_t vain_tries_ = 0;  // since the last entered partition, or the last whole round
+  Instant next_round_ = Instant::min();  // a pause follows a vain round of several steps
   std::optional<PartitionId> partition_;
   std::vector<KeyRange> unread_;  // of that partition; the last one is read next
   std::size_t records_left_ = 0;  // in this step

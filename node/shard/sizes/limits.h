@@ -14,7 +14,8 @@ inline constexpr std::uint64_t volatile_excess_percent = 25;
 inline constexpr auto survey_patience = std::chrono::seconds(1);
 inline constexpr auto survey_grace = std::chrono::milliseconds(5);
 /// One question covers at most this many pairs of a bucket and a partition, but at least one
-/// bucket. The questions of a larger survey follow each other with this pause.
+/// bucket. The questions of a larger survey follow each other with this pause, and only a few of
+/// them wait for answers at once.
 inline constexpr std::size_t survey_pairs = 16'384;
 inline constexpr auto survey_question_pause = std::chrono::milliseconds(2);
 inline constexpr std::size_t survey_questions_in_flight = 32;

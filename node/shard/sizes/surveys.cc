@@ -42,7 +42,7 @@ void Surveys::ask_part(const std::shared_ptr<Divided>& survey) {
   ++survey->running;
   ask_once(std::span(survey->unasked).last(count), [survey](std::vector<BucketCount> counts) {
     for (BucketCount& each : counts) {
-      // A question for a single bucket keeps its partitions, which take much memory.
+      // A question for a single bucket returns its partitions. Drop them, to save memory.
       if (!each.is_changing) each.partitions = std::vector<PartitionCount>();
       survey->counts.push_back(std::move(each));
     }

@@ -7,6 +7,7 @@
 #include <span>
 #include <vector>
 
+#include "node/eviction/limits.h"
 #include "storage/records/record.h"
 #include "tests/unit/node/shard/shard_world.h"
 
@@ -35,7 +36,11 @@ struct Walking : ShardWorld, Walk::Visitor {
     return visited;
   }
 
-  bool enter(PartitionId /*partition*/) override { return true; }
+  bool enter(PartitionId /*partition*/) override {
+    ++tried;
+    return enters;
+  }
+  std::size_t tries_a_step() const override { return 2; }
   std::optional<std::vector<KeyRange>> ranges(PartitionId /*partition*/) override { return wanted; }
   bool visit(PartitionId /*partition*/, BytesView at, BytesView /*record*/) override {
     visited.push_back(decode_key(at)->token.value);
@@ -45,6 +50,8 @@ struct Walking : ShardWorld, Walk::Visitor {
 
   std::optional<std::vector<KeyRange>> wanted;
   std::vector<std::uint64_t> visited;
+  bool enters = true;
+  int tried = 0;
   bool is_left = false;
   Walk walk{shard, *this};
 };
@@ -61,6 +68,19 @@ TEST_CASE_FIXTURE(Walking, "a walk reads only the ranges that its visitor names"
 TEST_CASE_FIXTURE(Walking, "a walk without ranges ends at once") {
   wanted.emplace();
   CHECK(run().empty());
+}
+
+TEST_CASE_FIXTURE(Walking, "a search for work takes several steps, and then pauses") {
+  walk.set_partitions({PartitionId{0}, PartitionId{1}, PartitionId{2}});
+  enters = false;
+  walk.step(3);
+  CHECK((tried == 2 && walk.is_searching()));
+  walk.step(3);
+  walk.step(3);
+  CHECK((tried == 3 && !walk.is_searching()));
+  timers.advance(limits::eviction_idle_step);
+  enters = true;
+  CHECK(run().size() == 100);
 }
 
 }  // namespace
