@@ -3,6 +3,7 @@ The second is measured, and yields the bytes that it has moved. The third tidies
 
 import argparse
 import json
+import math
 import os
 import resource
 import shutil
@@ -17,7 +18,8 @@ from peers import Cluster, Failed, Peer, call
 BUCKET = "moved"
 KEY_BYTES = 17  # length of coterie-bench's keys: "bench" and twelve digits
 SMALL_RECORDS = 5000
-SPACE_AIM = 1.15  # an old owner's space for a record, as a multiple of the new node's
+# `free` ends when no old owner needs more than this times the new node's space for a record.
+SPACE_AIM = 1.15
 Step = Iterator[float]
 
 
@@ -132,9 +134,9 @@ class Site:
             self.drop_files()
         self.start()
 
-    def wait(self, condition: Callable[[], object], what: str) -> None:
+    def wait(self, condition: Callable[[], object], what: str, pause: float = 0.2) -> None:
         def slowly() -> object:
-            time.sleep(0.2)  # the questions must not disturb the measurement
+            time.sleep(pause)  # the questions must not disturb the measurement
             return condition()
         wait_until(slowly, what, self.options.longest)
 
@@ -193,12 +195,12 @@ def free(site: Site) -> Step:
     def space_of(peer: Peer) -> float:
         files = sum(peer.metric(f"coterie_store_{name}_bytes") or 0
                     for name in ("table", "value", "dead_value"))
-        return files / site.bytes_of(peer)
+        return files / (site.bytes_of(peer) or math.nan)  # a node without an answer is not done
     site.keep_peers(4)
-    new = site.cluster.peers[-1]
+    *owners, new = site.cluster.peers
     yield 0
-    site.wait(lambda: max(map(space_of, site.cluster.peers)) <= SPACE_AIM * space_of(new),
-              "the space has returned")
+    site.wait(lambda: all(space_of(old) <= SPACE_AIM * space_of(new) for old in owners),
+              "the space has returned", pause=1)
     yield site.bytes_of(new)
 
 
