@@ -37,7 +37,6 @@ std::size_t Walk::step(std::size_t records) {
 bool Walk::enter_next() {
   const Instant now = shard_.clock().now();
   if (now < next_round_) return false;
-  const bool spans_steps = is_searching();
   for (; vain_tries_ < stops_.size(); ++vain_tries_) {
     if (tries_left_ == 0) return false;
     --tries_left_;
@@ -53,7 +52,7 @@ bool Walk::enter_next() {
     return true;
   }
   vain_tries_ = 0;
-  if (spans_steps) next_round_ = now + limits::eviction_idle_step;
+  if (visitor_.tries_a_step() < stops_.size()) next_round_ = now + limits::eviction_idle_step;
   return false;
 }
 

@@ -70,6 +70,16 @@ TEST_CASE_FIXTURE(Walking, "a walk without ranges ends at once") {
   CHECK(run().empty());
 }
 
+TEST_CASE_FIXTURE(Walking, "a search does not pause if one step can try all partitions") {
+  walk.set_partitions({PartitionId{0}, PartitionId{1}});
+  wanted.emplace();
+  for (int step = 0; step < 4; ++step) walk.step(3);
+  const int before = tried;
+  walk.set_partitions({PartitionId{2}, PartitionId{3}});
+  walk.step(3);
+  CHECK(tried == before + 2);
+}
+
 TEST_CASE_FIXTURE(Walking, "a search for work takes several steps, and then pauses") {
   walk.set_partitions({PartitionId{0}, PartitionId{1}, PartitionId{2}});
   enters = false;
