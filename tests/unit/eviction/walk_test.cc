@@ -36,9 +36,9 @@ struct Walking : ShardWorld, Walk::Visitor {
     return visited;
   }
 
-  bool enter(PartitionId /*partition*/) override {
+  bool enter(PartitionId partition) override {
     ++tried;
-    return enters;
+    return enters && partition.value == 0;
   }
   std::size_t tries_a_step() const override { return 2; }
   std::optional<std::vector<KeyRange>> ranges(PartitionId /*partition*/) override { return wanted; }
