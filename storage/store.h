@@ -307,9 +307,9 @@ class Store {
                                           BytesView to, const Visitor& visit) const {
     return scan(space, from, to, visit);
   }
-  /// Like skim() or skim_back() of the range of `page`, but subtracts the entries that it reads
-  /// from `page.entries`. If they are used up, it returns the first key that it has not read, else
-  /// an empty key. It passes at least one key, unless no entries were left.
+  /// Visits the range of `page` in its direction, and subtracts each entry from `page.entries`.
+  /// If that budget runs out, returns the first unread key. Otherwise returns an empty key.
+  /// With a budget above 0, the call moves past at least one key.
   [[nodiscard]] virtual Result<Bytes> skim_some(Wanted& page, const Visitor& visit) const {
     auto done = page.descends ? skim_back(page.detail, page.space, page.key, page.to, visit)
                               : skim(page.detail, page.space, page.key, page.to, visit);

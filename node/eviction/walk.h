@@ -76,7 +76,7 @@ class Walk {
   std::size_t next_stop_ = 0;
   std::size_t tries_left_ = 0;  // in this step
   std::size_t vain_tries_ = 0;  // since the last entered partition, or the last whole round
-  Instant next_round_ = Instant::min();  // a pause follows a vain round of several steps
+  Instant next_round_ = Instant::min();  // the end of the pause after a long search in vain
   std::optional<PartitionId> partition_;
   std::vector<KeyRange> unread_;  // of that partition; the last one is read next
   std::size_t records_left_ = 0;  // in this step

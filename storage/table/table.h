@@ -28,7 +28,8 @@ class TableView {
   }
   /// A view may end a scan early. This returns the first key that it has left out, or an empty key.
   [[nodiscard]] virtual BytesView unread() const { return {}; }
-  /// A scan asks this before it passes an erasure in an overlay. After false, `key` is unread().
+  /// A scan calls this for each erased key of an overlay. If it returns false, the scan must end,
+  /// and unread() returns `key`.
   [[nodiscard]] virtual bool may_pass(BytesView /*key*/) const { return true; }
 };
 

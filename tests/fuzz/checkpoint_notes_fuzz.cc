@@ -35,7 +35,7 @@ void try_sizes(BytesView input) {
   check(decode_sizes(encode_sizes(sizes)) == sizes, "the sizes survive their encoding");
 }
 
-/// Reads the slices of a partition, uses them, and returns their encoding.
+/// Decodes the slices of a partition, checks their key ranges, and encodes them again.
 Bytes try_slices(BytesView input) {
   static const auto epoch = small_epoch();
   const MemoryStore store(partitions);

@@ -24,8 +24,8 @@ struct LivingScan {
 
 /// Reads one page of a client's scan (docs/internals/replication.md, Scans). Unlike read_page(), it
 /// skips the records of other buckets. With ReplicaScan::dead_at_ms, it also skips records without
-/// a value. The number of skipped and erased records is limited, so a page may have a `reach` but
-/// no entries. The caller sets `rests`.
+/// a value. A page ends after a limited number of skipped or erased records. It may then have no
+/// entries, and its `reach` says where it has ended. The caller sets `rests`.
 [[nodiscard]] Result<CopyPage> read_living_page(const LivingScan& scan);
 
 /// Describes the records that a cold store must fetch for this page. The result is empty if the

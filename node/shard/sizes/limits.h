@@ -13,11 +13,11 @@ inline constexpr std::uint64_t volatile_excess_percent = 25;
 /// How long a survey waits for other shards, and how long it still waits when it has a quorum.
 inline constexpr auto survey_patience = std::chrono::seconds(1);
 inline constexpr auto survey_grace = std::chrono::milliseconds(5);
-/// One question covers at most this many pairs of a bucket and a partition, but at least one
-/// bucket. The questions of a larger survey follow each other with this pause, and only a few of
-/// them wait for answers at once.
+/// One question covers at most survey_pairs / partitions buckets, but at least one.
 inline constexpr std::size_t survey_pairs = 16'384;
+/// The pause between two questions of one survey.
 inline constexpr auto survey_question_pause = std::chrono::milliseconds(2);
+/// At most this many questions of one survey wait for answers.
 inline constexpr std::size_t survey_questions_in_flight = 32;
 /// A shard surveys the buckets with a limit this often. The second pause is for full buckets.
 inline constexpr auto survey_pause = std::chrono::seconds(1);

@@ -16,7 +16,7 @@ namespace {
 
 constexpr BytesView sweep_key = "b";
 constexpr std::uint8_t sweep_format = 1;
-/// One step reads at most this many records, in this many ranges.
+/// One step reads at most this many records, in this many ranges and partitions.
 constexpr std::size_t sweep_records = 256;
 constexpr std::size_t sweep_ranges = 16;
 constexpr std::size_t sweep_partitions = 64;

@@ -45,8 +45,8 @@ class ComparisonAnswers {
   RepairedCopies& copies_;
 };
 
-/// Returns the children of some cells of a Merkle tree, as shortened hashes. If `tree` is null, all
-/// hashes are 0. `level` is that of the parents, and must be less than the depth of the tree.
+/// Returns the shortened hashes of the 16 children of each cell in `parents`. The parents lie on
+/// `level`, which must be less than the tree's depth. If `tree` is null, all hashes are 0.
 [[nodiscard]] std::vector<std::uint32_t> folded_children(const PartitionTree* tree, unsigned level,
                                                          const std::vector<std::uint32_t>& parents,
                                                          std::uint64_t salt);

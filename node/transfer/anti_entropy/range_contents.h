@@ -34,9 +34,9 @@ struct RangeBounds {
 [[nodiscard]] Wanted wanted_for_range(BytesView from, BytesView to, const RangeBounds& bounds);
 
 /// Returns the keys and hashes of the records in a key range. Stops early when it reaches a limit
-/// in `bounds`, or after limits::range_scan_entries. It passes at least one key, which may be
-/// erased. An empty `range.to` means that the range has no end. Errors from the store are passed
-/// on.
+/// in `bounds`, or limits::range_scan_entries. Erased keys count only towards range_scan_entries,
+/// so the result may have a `covered_to` but no entries. The call moves past at least one key. An
+/// empty `range.to` means that the range has no end. Errors from the store are passed on.
 [[nodiscard]] Result<RangeContents> read_range(const Store& store, const KeyRange& range,
                                                const RangeBounds& bounds);
 

@@ -156,7 +156,7 @@ void HintReplay::begin_pass(Stream& stream) {
 }
 
 /// Reads the next hints for `target` into the queue. Returns false if there are no more hints to
-/// read. The queue stays empty if `pages_left` runs out first.
+/// read. If it uses up `pages_left` before it finds a hint, it returns true with an empty queue.
 bool HintReplay::fill(NodeId target, Stream& stream, std::size_t& pages_left) {
   for (; pages_left > 0 && stream.queue.empty(); --pages_left) {
     const bool is_strict = stream.kind == HintKind::strict;

@@ -276,7 +276,7 @@ void RecordHints::end_move_page(BytesView next_key, bool has_moved) {
   move.next_key = next_key;
   move.has_moved |= has_moved;
   if (!next_key.empty()) return;
-  // A hint that has arrived behind the pass needs another pass.
+  // A new hint may have a key that this pass has already left behind. Then start another pass.
   const auto groups = counts_.targets().find(move.target);
   const bool has_more =
       groups != counts_.targets().end() && groups->second.contains(move.partition);

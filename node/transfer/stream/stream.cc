@@ -188,8 +188,8 @@ bool Streams::ask_sources(Instant now) {
 }
 
 /// Reports the streams that a checkpoint has stored, and asks for a checkpoint if others wait.
-/// While streams run, it asks only after limits::stream_checkpoint_wait, because an early
-/// checkpoint makes small files.
+/// An early checkpoint makes small files. So while streams run, the request for it is delayed by
+/// limits::stream_checkpoint_wait.
 void Streams::report_stored(Instant now, bool is_streaming) {
   bool is_due = !is_streaming;
   for (auto next = unstored_.begin(); next != unstored_.end();) {
