@@ -4,12 +4,15 @@
 #
 # To compile nothing, add `--build-context programs=DIRECTORY` with the three programs of a build
 # for Debian 12. BASE may be any image of Debian 12.
+# `--build-arg PLAIN=true` compiles the node once and without training, for slow machines.
 ARG BASE=debian:bookworm-slim
 
 FROM ${BASE} AS sources
 WORKDIR /coterie
 COPY tests/setup tests/setup
 RUN tests/setup build && apt-get install -qqy --no-install-recommends dpkg-dev
+ARG PLAIN=false
+RUN [ "${PLAIN}" = true ] || tests/setup node
 COPY . .
 # Debian's flags harden the programs. The build type chooses the optimization.
 RUN eval "$(DEB_BUILD_MAINT_OPTIONS=hardening=+all DEB_CXXFLAGS_MAINT_STRIP='-g -O2' \
@@ -20,8 +23,11 @@ RUN eval "$(DEB_BUILD_MAINT_OPTIONS=hardening=+all DEB_CXXFLAGS_MAINT_STRIP='-g 
 FROM sources AS build
 # More compilers at once need more memory.
 ARG JOBS=2
+ARG PLAIN=false
 RUN cd /build \
- && ninja -j "${JOBS}" coterie-node coterie cluster-admin \
+ && ninja -j "${JOBS}" coterie cluster-admin \
+ && if [ "${PLAIN}" = true ]; then ninja -j "${JOBS}" coterie-node; \
+    else /coterie/packaging/build_node /node /build "${JOBS}" && cp /node/coterie-node .; fi \
  && strip coterie-node coterie cluster-admin
 
 FROM scratch AS programs
@@ -33,7 +39,7 @@ RUN apt-get update -qq \
  && DEBIAN_FRONTEND=noninteractive apt-get install -qqy --no-install-recommends \
       libcpp-httplib0.11 libcsv3 libexpat1 libhiredis0.14 libisal2 libjemalloc2 liblmdb0 \
       liblua5.1-0 liblzf1 librdkafka1 libsimdjson14 libsodium23 libspdlog1.10 libsqlite3-0 \
-      libssl3 libtomlplusplus3 libuv1 lua-bitop lua-cjson \
+      libssl3 libtomlplusplus3 libuv1 libxxhash0 lua-bitop lua-cjson \
  && apt-get clean && rm -rf /var/lib/apt/lists/* \
  && useradd --uid 10001 --user-group --no-log-init --home-dir /data coterie \
  && mkdir /etc/coterie /usr/share/doc/coterie && mkdir -m 1777 /data

@@ -70,8 +70,8 @@ foreach name, options : {
   'field_expiry': {},
   'outages': {},
   'owners': {},
-  # At the scale `long`, it compiles the product once more, beside all other work.
-  'packages': {'needs': [coterie_bench, libcoterie], 'sanitize': false, 'timeout': 3600},
+  # At the scale `long`, it compiles the tools once more and the node twice, beside all other work.
+  'packages': {'needs': [coterie_bench, libcoterie], 'sanitize': false, 'timeout': 5400},
   'range_commands': {},
   'redis_large': {},
   'redis_layout': {},
@@ -99,6 +99,7 @@ foreach name, options : {
   'threads': {'suites': ['asan', 'tsan']},
   'tls': {'needs': coterie_bench},
   'tools': {'needs': client_example},
+  'training': {'sanitize': false},
   'transfers': {'needs': coterie_bench},
   'trouble': {},
   'upgrade': {'needs': load},

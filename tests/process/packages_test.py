@@ -18,6 +18,7 @@ MAIN_PROCESS = "systemctl show coterie --property MainPID --value"
 GUIDE = (SOURCE / "docs/guides/install.md").read_text()
 # The guide's first commands make the packages, and install the files that match a pattern.
 MAKE, PATTERN = re.search(r"^    (.+)\n    sudo apt install \./(.+)$", GUIDE, re.MULTILINE).groups()
+IS_COMPILED = os.environ.get("COTERIE_TEST_SCALE") == "long"
 scratch = None
 
 
@@ -25,7 +26,7 @@ def setUpModule():
     global scratch
     scratch = pathlib.Path(tempfile.mkdtemp(prefix="coterie-packages-"))
     unittest.addModuleCleanup(shutil.rmtree, scratch)
-    if os.environ.get("COTERIE_TEST_SCALE") == "long":
+    if IS_COMPILED:
         make_as_a_user(scratch / "source", scratch / "new")
     else:
         output(SOURCE / MAKE, "--build", BUILD, "--output", scratch / "new",
@@ -72,6 +73,16 @@ class Packed(unittest.TestCase):
         self.assertEqual([package.name.split("_")[0] for package in packages],
                          ["coterie-node", "coterie-tools", "libcoterie-dev"])
         self.assertEqual(output("lintian", "--fail-on", "error,warning", *packages), "")
+
+    if IS_COMPILED:
+        def test_the_node_is_optimized_with_a_profile(self):
+            """Only a profile tells the compiler which functions belong into .text.hot."""
+            output("dpkg-deb", "--extract", *scratch.glob("new/coterie-node_*"), scratch / "node")
+            node = scratch / "node/usr/bin/coterie-node"
+            sizes = dict(re.findall(r"^(\S+) +(\d+)", output("size", "-A", node), re.MULTILINE))
+            self.assertGreater(int(sizes.get(".text.hot", 0)), 50_000)
+            self.assertNotIn("__llvm_prf_cnts", sizes, "this is the instrumented node")
+            self.assertIn("libxxhash", output("readelf", "--dynamic", node))
 
 
 @unittest.skipUnless(os.getuid() == 0, "debootstrap and systemd-nspawn need root")

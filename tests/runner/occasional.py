@@ -20,6 +20,9 @@ TESTS = {
                          "tests/process/debian_machine.py", "tests/process/packages_test.py"),
     "process sdk": (*BUILD_FILES, "packaging/", "base/", "ring/", "redis_formats/", "client/",
                     "tools/", "node/", "docs/guides/sdk.md", "tests/process/sdk_test.py"),
+    "process training": ("packaging/train", "bench/node_process.py", "bench/peers.py",
+                         "bench/s3_load.py", "node/config/", "node/ports/", "tools/",
+                         "tests/process/ports.py", "tests/process/training_test.py"),
 }
 # These tests need many tools and minutes.
 ONLY_LONG = ("process image", "process chart")
