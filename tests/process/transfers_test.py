@@ -58,7 +58,10 @@ class Transfers(unittest.TestCase):
         self.admin("commit", plan["hash"])
         wait_until(lambda: (new.get("/v1/transfers") or {}).get("bound_by") == "rate",
                    "the new peer names the rate")
-        wait_until(lambda: "the rate limit" in self.admin("transfers"), "transfers names it, too")
+        try:
+            wait_until(lambda: "the rate limit" in self.admin("transfers"), "transfers names it")
+        except AssertionError as error:
+            self.fail(f"{error}\n{self.admin('transfers')}")
 
         self.admin("rates", "--streams", "default")
         wait_until(lambda: self.first.get("/v1/changes")["changes"] == [], "the join has ended")

@@ -581,7 +581,8 @@ const char* name(StreamBound bound) {
 StreamStatus Streams::status_of(PartitionId partition, const Incoming& incoming,
                                 const StoreStatus& store) const {
   using enum StreamStatus::Phase;
-  const auto rate = incoming.rate.last_second(env_.clock.now());
+  const Instant now = env_.clock.now();
+  const auto rate = incoming.rate.last_second(now);
   StreamStatus out{.partition = partition,
                    .change = incoming.change,
                    .source = incoming.current,
@@ -601,6 +602,10 @@ StreamStatus Streams::status_of(PartitionId partition, const Incoming& incoming,
     out.left = std::chrono::seconds((*out.bytes_total - out.bytes) / rate.bytes);
   }
   const bool is_idle = incoming.asked == 0 && incoming.session == 0;
+  // If the rate limit or other streams have delayed the retry, the error may be out of date.
+  const bool is_out_of_date =
+      incoming.asked == 0 && due_of(incoming) < now - 1s && store.state == StoreState::healthy &&
+      (!incoming.sources.contains(incoming.current) || env_.port.is_reachable(incoming.current));
   const bool awaits_checkpoint = incoming.has_all && unstored_.contains(partition);
   if (incoming.is_filled || (awaits_checkpoint && store.state == StoreState::healthy)) {
     out.phase = covered;
@@ -608,7 +613,7 @@ StreamStatus Streams::status_of(PartitionId partition, const Incoming& incoming,
   } else if (incoming.is_paused) {
     out.phase = paused;
     out.why = "the change is paused; resume it";
-  } else if (!incoming.why.empty() || awaits_checkpoint) {
+  } else if ((!incoming.why.empty() && !is_out_of_date) || awaits_checkpoint) {
     out.phase = held;
     // If the local store has a problem, such as a full disk, report that instead of the stream's
     // last error.

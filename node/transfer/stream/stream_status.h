@@ -14,7 +14,7 @@ namespace coterie::transfer {
 /// The state of one partition that this node receives, for status and metrics.
 struct StreamStatus {
   enum class Phase {
-    queued,     ///< waiting for the shard's other streams to finish
+    queued,     ///< waiting for the shard's other streams, or for the rate limit
     streaming,  ///< records are being received
     held,       ///< the stream is blocked; `why` gives the reason
     paused,     ///< an operator has paused the change

@@ -349,6 +349,27 @@ TEST_CASE("streams keep within their rate, until an operator sets another") {
   CHECK_FALSE(world.streams->status().bound);
 }
 
+TEST_CASE("a stream whose next try waits only for the rate does not show its old error") {
+  StreamWorld world({.bytes_a_second = 1000});
+  const auto partition = world.moving.front();
+  world.port->unreachable = {world.displaced(partition)};
+  const auto other = std::ranges::find_if(world.moving, [&](PartitionId one) {
+    return world.displaced(one) != world.displaced(partition);
+  });
+  REQUIRE(other != world.moving.end());
+  world.put(world.displaced(*other), *other, 1, 200'000);
+  world.tell(world.open);
+  REQUIRE(world.status(partition).phase == Phase::held);
+  world.run(10s);
+  CHECK(world.streams->status().bound == StreamBound::rate);
+  CHECK(world.status(partition).phase == Phase::held);
+  world.port->unreachable.clear();
+  CHECK(world.status(partition).phase == Phase::queued);
+  CHECK(world.status(partition).why.empty());
+  world.store.set_state(StoreState::read_only, "the disk is full");
+  CHECK(world.status(partition).why == "this node: the disk is full");
+}
+
 TEST_CASE("how fast streams came is known when they have ended, and pauses do not count") {
   StreamWorld world({.bytes_a_second = 100'000});
   const auto partition = world.moving.front();
