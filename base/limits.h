@@ -132,6 +132,16 @@ inline constexpr std::size_t log_segment_bytes = 16U << 20;
 inline constexpr std::size_t log_fill_bytes = 256U << 10;
 inline constexpr auto log_fill_pause = 10ms;
 inline constexpr auto interval_sync = 100ms;
+// The syncs of a busy log begin at least `sync_gap` apart. A log is busy if each gap brings
+// `gathered_writes_least` writes that want a sync, on average over `sync_rate_window`.
+inline constexpr auto sync_gap = 1000us;
+inline constexpr std::uint64_t gathered_writes_least = 8;
+inline constexpr auto sync_rate_window = 10ms;
+// A wait is in vain if the log is no longer busy at its end, or if it ends with this much silence.
+inline constexpr auto sync_silence = 200us;
+// If this many of the last eight waits were in vain, syncs do not wait during the pause.
+inline constexpr int vain_sync_waits = 6;
+inline constexpr auto sync_gathering_pause = 2s;
 // If log writes on the event loop take longer than this on average, the commit thread takes them
 // over.
 inline constexpr auto slow_log_write = 2ms;
@@ -449,6 +459,10 @@ inline constexpr auto register_yield_most = 1s;
 inline constexpr auto register_yield_pause = 2ms;
 // A read waits at least this long before it asks the owners that it has spared.
 inline constexpr auto register_hedge_least = 2ms;
+// Up to `following_gets` gets of one turn go to the same peer. They do so only while that peer has
+// at most `following_backlog` more other requests open than the next owner.
+inline constexpr std::uint32_t following_gets = 64;
+inline constexpr std::uint32_t following_backlog = 16;
 // One read in this many asks all owners, to find out which of them answer first.
 inline constexpr unsigned register_race_period = 64;
 // A shard remembers at most this many owners that have lost such a race.

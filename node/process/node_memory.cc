@@ -37,6 +37,11 @@ std::uint64_t anonymous_memory_bytes() {
   return (resident - of_files) * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
 }
 
+std::uint64_t usable_bytes(const MemoryPlan& plan) {
+  if (plan.node_bytes != 0) return plan.node_bytes;
+  return static_cast<std::uint64_t>(::sysconf(_SC_PHYS_PAGES) * ::sysconf(_SC_PAGESIZE));
+}
+
 }  // namespace
 
 Result<void> check_memory(const Config& config, std::uint32_t shards) {
@@ -88,11 +93,15 @@ void apply_memory_plan(const MemoryPlan& plan, ShardLifecycle::Options& options)
 }
 
 std::uint64_t filter_memory_bytes(const MemoryPlan& plan) {
-  const auto machine_bytes =
-      static_cast<std::uint64_t>(::sysconf(_SC_PHYS_PAGES) * ::sysconf(_SC_PAGESIZE));
   // The filter of small records takes a hundredth of their size. So a tenth is enough for ten times
   // more data than memory.
-  return (plan.node_bytes != 0 ? plan.node_bytes : machine_bytes) / 10;
+  return usable_bytes(plan) / 10;
+}
+
+std::uint64_t index_memory_bytes(const MemoryPlan& plan) {
+  // The index of small records takes about this share of their size. So it covers as many of them
+  // as fit into memory.
+  return usable_bytes(plan) / 32;
 }
 
 void add_memory_brake(Shard::Options& shard, const Clock& clock, Log& log) {

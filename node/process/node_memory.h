@@ -19,6 +19,8 @@ namespace coterie {
 void apply_memory_plan(const MemoryPlan& plan, ShardLifecycle::Options& options);
 /// Returns the memory that the filters of all tables may take.
 [[nodiscard]] std::uint64_t filter_memory_bytes(const MemoryPlan& plan);
+/// Returns the memory that the hash indexes of all tables may take.
+[[nodiscard]] std::uint64_t index_memory_bytes(const MemoryPlan& plan);
 /// Gives the shard a MemoryBrake for this process, if its plan has a limit.
 void add_memory_brake(Shard::Options& shard, const Clock& clock, Log& log);
 

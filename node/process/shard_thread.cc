@@ -124,8 +124,10 @@ Result<void> ShardThread::Running::open_files() {
   sorted_files = std::make_unique<LmdbFiles>(place.folder);
   RunTable::Options of_table{.directory = table_folder,
                              .filter_bytes = options.filter_bytes,
+                             .index_bytes = options.index_bytes,
                              .disk_free = [this] { return space->bytes(); },
-                             .has_other_copies = options.shard.has_other_copies};
+                             .has_other_copies = options.shard.has_other_copies,
+                             .sleep = [](Duration rest) { std::this_thread::sleep_for(rest); }};
   of_table.fit_to_disk(share);
   auto runs = RunTable::open(*files, *sorted_files, std::move(of_table));
   if (!runs) {
@@ -183,8 +185,10 @@ Result<void> ShardThread::Running::open_store(FileSystem& on_files, Table& on_ta
       options, Random(random_bits()));
   if (!opened) return std::unexpected(opened.error());
   life = *std::move(opened);
-  flush = loop.at_turn_end(UvLoop::TurnEnd::gather, [&store = life->store(), &shard] {
+  flush = loop.at_turn_end(UvLoop::TurnEnd::gather, [this, &store = life->store(), &shard] {
     store.flush();
+    if (Shard* serving = life->shard(); serving != nullptr && serving->has_clients())
+      store.allow_rest();
     // A shard that only stores the writes of its peers must give back free memory, too.
     (void)shard.memory_gauge.is_short();
   });

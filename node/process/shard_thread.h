@@ -32,6 +32,7 @@ class ShardThread {
     ShardPlace place;
     /// The memory for the filters of the table.
     std::uint64_t filter_bytes = 0;
+    std::uint64_t index_bytes = 0;
     Ports ports = {};
     std::vector<MakeShardTask> tasks = {};
     std::shared_ptr<Tls> tls = {};               ///< the node's TLS context; null without TLS

@@ -10,7 +10,7 @@
 namespace coterie {
 
 void ShardThreads::start(ShardLifecycle::Options options, Mesh& mesh, OnOpened opened) {
-  const std::uint64_t filter_bytes = filter_memory_bytes(memory_) / options.shard.shards;
+  const std::uint16_t shards = options.shard.shards;
   apply_memory_plan(memory_, options);
   options.shard.coordinator.functions = functions_;
   options.shard.file_rules = file_rules_;
@@ -22,7 +22,8 @@ void ShardThreads::start(ShardLifecycle::Options options, Mesh& mesh, OnOpened o
       ShardThread::Options{
           .shard = std::move(options),
           .place = drives_.place(ShardIndex{static_cast<std::uint16_t>(threads_.size())}),
-          .filter_bytes = filter_bytes,
+          .filter_bytes = filter_memory_bytes(memory_) / shards,
+          .index_bytes = index_memory_bytes(memory_) / shards,
           .ports = ports_,
           .tasks = tasks_,
           .tls = tls_,

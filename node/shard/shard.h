@@ -135,6 +135,7 @@ class Shard final : public TransportHandler {
   [[nodiscard]] sizes::BucketSizes& sizes() { return upkeep_.sizes(); }
   /// Returns the store, so that admin commands can compact it.
   [[nodiscard]] Store& store() { return env_.store; }
+  [[nodiscard]] bool has_clients() { return waiting_.budget.has_clients(); }
   [[nodiscard]] Timers& timers() { return env_.timers; }
   [[nodiscard]] HeldCopies& copies() { return replicas_.held(); }
   [[nodiscard]] const HeldCopies& copies() const { return replicas_.held(); }

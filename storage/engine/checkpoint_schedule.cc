@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "storage/runs/run_limits.h"
 
 namespace coterie {
 
@@ -20,6 +21,7 @@ CheckpointSchedule::CheckpointSchedule(const ShardData& data, const Checkpointer
 void CheckpointSchedule::on_freeze() {
   age_timer_.cancel();
   is_overdue_ = false;
+  had_lagged_ = std::exchange(has_lagged_, false);
 }
 
 void CheckpointSchedule::fit_to_room(std::uint64_t table_free_bytes,
@@ -38,6 +40,22 @@ Backlog CheckpointSchedule::backlog() const {
   }
   if (is_full()) return Backlog::clients_wait;
   return holds_writers() ? Backlog::slowed : Backlog::none;
+}
+
+void CheckpointSchedule::end_turn() {
+  held_writers_ = holds_writers();
+  if (!checkpointer_.is_busy()) return;
+  // If even a checkpoint without rests needs all the time for them, the next one must not rest.
+  const double late = had_lagged_ ? limits::hurrying_overlay_part : 1;
+  if (held_writers_ || filled() >= late) has_lagged_ = true;
+}
+
+double CheckpointSchedule::slack() const {
+  if (!may_hold_ || is_short_of_room()) return 0;
+  if (checkpointer_.frozen() == nullptr) return 1;
+  if (has_lagged_ || had_lagged_) return 0;
+  const double most = checkpointer_.checkpoints() < awaited_ ? limits::awaited_slack : 1;
+  return std::clamp(1 - filled() / limits::hurrying_overlay_part, 0.0, most);
 }
 
 bool CheckpointSchedule::holds_writers() const {

@@ -16,7 +16,8 @@
 namespace coterie {
 
 /// Decides when a checkpoint of the active overlay is due, and how much writers must be slowed down
-/// because checkpoints have fallen behind.
+/// because checkpoints have fallen behind. It also knows how much time the checkpoint thread has to
+/// spare.
 class CheckpointSchedule {
  public:
   struct Options {
@@ -45,6 +46,11 @@ class CheckpointSchedule {
   /// Makes a checkpoint due now, unless the overlay is empty.
   void make_due() { is_overdue_ = !data_.active().is_empty(); }
 
+  /// Notes that somebody waits until the present writes are in the table. See slack().
+  void await() {
+    awaited_ = checkpointer_.checkpoints() + (checkpointer_.frozen() == nullptr ? 1 : 2);
+  }
+
   /// Lowers the size of the overlay when room is short, so that its checkpoint fits into the
   /// table and the log needs no new segments.
   void fit_to_room(std::uint64_t table_free_bytes, std::uint64_t disk_free_bytes);
@@ -61,7 +67,11 @@ class CheckpointSchedule {
   [[nodiscard]] bool holds_writers() const;
   /// Notes whether log writes are paused now, so that has_released_writers() can detect the end of
   /// the pause. Call this at the end of each turn.
-  void end_turn() { held_writers_ = holds_writers(); }
+  void end_turn();
+  /// Returns 1 if the checkpoint thread may work slowly. Returns less as the next overlay fills,
+  /// and for an awaited checkpoint. Returns 0 if room is short, or if this checkpoint or the one
+  /// before it has made writers wait.
+  [[nodiscard]] double slack() const;
   /// Returns true if log writes were paused for a checkpoint at the end of the last turn, and may
   /// continue now.
   [[nodiscard]] bool has_released_writers() const { return held_writers_ && !holds_writers(); }
@@ -86,9 +96,12 @@ class CheckpointSchedule {
   // The limit of an overlay, as fit_to_room() has set it.
   std::size_t most_bytes_ = options_.overlay_bytes;
   Alarm age_timer_;
+  std::uint64_t awaited_ = 0;  // somebody waits until so many checkpoints have ended
   bool is_overdue_ = false;
   bool held_writers_ = false;
   bool may_hold_ = true;
+  bool has_lagged_ = false;  // since the last checkpoint began
+  bool had_lagged_ = false;  // during the checkpoint before
 };
 
 }  // namespace coterie

@@ -276,6 +276,7 @@ Result<void> LogStore::skim_back(Detail detail, Space space, BytesView from, Byt
 
 Result<std::shared_ptr<StoreSnapshot>> LogStore::snapshot() {
   if (auto checked = check_writes({}); !checked) return std::unexpected(checked.error());
+  schedule_.await();
   return snapshots_.take();
 }
 
@@ -343,6 +344,7 @@ LogPosition LogStore::take_nothing() {
 }
 
 void LogStore::request_checkpoint() {
+  schedule_.await();
   if (checkpointer_.frozen() != nullptr || !check_writes({})) return;
   if (data_.active().is_empty() && !committer_->waits_for_room()) take_nothing();
   freeze();
@@ -459,6 +461,12 @@ void LogStore::flush() {
   if (written() != told_.written || has_failed || is_full) on_progress();
 }
 
+void LogStore::allow_rest() {
+  // The jobs of these two free disk space, and would queue behind the rests.
+  const bool others_wait = value_upkeep_.is_busy() || drops_.is_busy();
+  parts_.table.allow_rest(others_wait ? 0 : schedule_.slack());
+}
+
 void LogStore::stop(std::string reason) {
   if (health_.state() == StoreState::stopped) return;
   health_.stop(std::move(reason));
@@ -551,6 +559,7 @@ bool LogStore::cancel_compaction() {
 bool LogStore::prepare_compaction() {
   if (checkpointer_.committed() >= marks_.compact_from || data_.overlay_records() == 0) return true;
   if (checkpointer_.full() || health_.state() == StoreState::stopped) return true;
+  schedule_.await();
   freeze();
   return false;
 }

@@ -103,6 +103,10 @@ class LogStore final : public Store {
   /// loop turn; otherwise a timer calls it right afterwards.
   void flush();
 
+  /// Lets a checkpoint or merge rest once, if it has the time. Call this in each turn of the loop
+  /// while the shard has clients.
+  void allow_rest();
+
   /// Stops the store, and calls the progress handler. Does nothing if the store has stopped
   /// already. Use this if the files are lost although writes and syncs still succeed.
   void stop(std::string reason);

@@ -43,6 +43,8 @@ class PartitionDrops {
   /// Begins a step if one can begin. Call this whenever a sync or a checkpoint may have ended.
   void go_on();
   void stop();
+  /// True while a job is on the checkpoint thread, or waits for it.
+  [[nodiscard]] bool is_busy() const { return is_busy_; }
   /// Returns why a step has failed, or an empty string.
   [[nodiscard]] std::string trouble() const {
     return troubles_.empty() ? "" : troubles_.begin()->second;

@@ -50,6 +50,8 @@ class ValueUpkeep {
   /// While the upkeep is paused, no value leaves its file.
   void set_paused(bool is_paused);
   void stop();
+  /// True while a job is on the checkpoint thread, or waits for it.
+  [[nodiscard]] bool is_busy() const { return is_busy_; }
 
   [[nodiscard]] bool is_idle() const { return !is_busy_ && !may_have_dead_; }
   [[nodiscard]] std::uint64_t live_bytes() const { return shared_->files.live_bytes(); }

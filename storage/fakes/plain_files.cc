@@ -68,6 +68,20 @@ class PlainFile final : public runs::SortedFile {
     return std::make_unique<PlainCursor>(items_, entries_read_);
   }
 
+  [[nodiscard]] std::uint64_t place_of(const SortedCursor::Item& item) const override {
+    const auto address = [](const SortedCursor::Item& one) { return one.key.data(); };
+    const auto found = std::ranges::lower_bound(items_, address(item), {}, address);
+    return static_cast<std::uint64_t>(found - items_.begin()) + 1;
+  }
+
+  [[nodiscard]] bool show(std::uint64_t place, BytesView key,
+                          SortedCursor::Item& item) const override {
+    if (place == 0 || place > items_.size() || items_[place - 1].key != key) return false;
+    item = items_[place - 1];
+    if (entries_read_ != nullptr) ++*entries_read_;
+    return true;
+  }
+
   [[nodiscard]] bool read_filter(std::size_t offset, std::span<char> out) const override {
     return offset <= filter_.size() && filter_.copy(out.data(), out.size(), offset) == out.size();
   }

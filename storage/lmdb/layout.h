@@ -32,6 +32,7 @@ struct NodeHead {
   std::uint16_t flags;
   std::uint16_t key_bytes;
 };
+inline constexpr std::size_t node_alignment = 2;
 inline constexpr std::uint16_t large_value_node = 1;
 inline constexpr std::uint16_t database_node = 2;
 inline constexpr std::uint16_t duplicates_node = 4;  // no file of the table has one

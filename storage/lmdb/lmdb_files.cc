@@ -55,6 +55,15 @@ class Database final : public runs::SortedFile {
     }
   }
 
+  [[nodiscard]] std::uint64_t place_of(const SortedCursor::Item& item) const override {
+    return node_offset(*file_, item) / node_alignment;
+  }
+
+  [[nodiscard]] bool show(std::uint64_t place, BytesView key,
+                          SortedCursor::Item& item) const override {
+    return read_node(*file_, place * node_alignment, key, item);
+  }
+
   [[nodiscard]] bool read_filter(std::size_t offset, std::span<char> out) const override {
     if (offset + out.size() > filter_.size()) return false;
     for (std::size_t at = 0; out.size() > smallest_page_bytes && at < out.size();

@@ -29,6 +29,10 @@ class MappedFile {
   [[nodiscard]] const char* page(std::size_t number) const {
     return number < pages_ ? map_.data() + number * page_bytes_ : nullptr;
   }
+  /// Returns null if the file is shorter.
+  [[nodiscard]] const char* at(std::size_t offset) const {
+    return offset < pages_ * page_bytes_ ? map_.data() + offset : nullptr;
+  }
   /// Returns true if `bytes`, which begin in the map, also end there.
   [[nodiscard]] bool contains(BytesView bytes) const {
     return bytes.size() <= map_.size() - static_cast<std::size_t>(bytes.data() - map_.data());

@@ -33,6 +33,23 @@ BytesView key_of_node(const char* node) {
   seen = bytes.back();
 }
 
+/// Sets `item` to a node of a leaf. Returns false if the node is damaged.
+inline bool show_node(const MappedFile& file, const char* node, runs::SortedCursor::Item& item) {
+  const auto head = fields_at<NodeHead>(node);
+  const BytesView key = key_of_node(node);
+  if (key.empty() || key.size() > limits::table_key_bytes) return false;
+  if ((head.flags & duplicates_node) != 0) return false;
+  const char* value = key.data() + key.size();
+  if ((head.flags & large_value_node) != 0) {
+    const char* page = file.page(fields_at<std::size_t>(value));
+    if (page == nullptr) return false;
+    value = page + sizeof(PageHead);
+  }
+  if (!file.contains({value, head.value_bytes})) return false;
+  item = {.key = key, .value = {value, head.value_bytes}};
+  return true;
+}
+
 }  // namespace
 
 inline const char* TreeCursor::Level::node(std::size_t index) const {
@@ -118,20 +135,7 @@ inline TreeCursor::Found TreeCursor::step(bool is_forward) {
 /// Sets `item` to the node at the end of the path.
 inline TreeCursor::Found TreeCursor::show(Item& item) const {
   const Level& leaf = path_[depth_ - 1];
-  const char* node = leaf.node(leaf.at);
-  const auto head = fields_at<NodeHead>(node);
-  const BytesView key = key_of_node(node);
-  if (key.empty() || key.size() > limits::table_key_bytes) return Found::damage;
-  if ((head.flags & duplicates_node) != 0) return Found::damage;
-  const char* value = key.data() + key.size();
-  if ((head.flags & large_value_node) != 0) {
-    const char* page = file_.page(fields_at<std::size_t>(value));
-    if (page == nullptr) return Found::damage;
-    value = page + sizeof(PageHead);
-  }
-  if (!file_.contains({value, head.value_bytes})) return Found::damage;
-  item = {.key = key, .value = {value, head.value_bytes}};
-  return Found::item;
+  return show_node(file_, leaf.node(leaf.at), item) ? Found::item : Found::damage;
 }
 
 /// Runs `walk`, and reads the item at which it ends.
@@ -164,6 +168,25 @@ TreeCursor::Found TreeCursor::locate(BytesView key, Item& item) {
     Found found = go_to(key);
     if (found == Found::item) found = show(item);
     return found == Found::item && item.key != key ? Found::end : found;
+  });
+}
+
+std::size_t node_offset(const MappedFile& file, const runs::SortedCursor::Item& item) {
+  return static_cast<std::size_t>(item.key.data() - file.page(0)) - sizeof(NodeHead);
+}
+
+bool read_node(const MappedFile& file, std::size_t offset, BytesView key,
+               runs::SortedCursor::Item& item) {
+  constexpr std::size_t line_bytes = 64;
+  const char* node = file.at(offset);
+  if (node == nullptr) return false;
+  // A small record covers about three cache lines. This lets their misses overlap.
+  __builtin_prefetch(node + line_bytes);
+  __builtin_prefetch(node + 2 * line_bytes);
+  return guarded(false, [&] {
+    if (key_of_node(node) != key || !show_node(file, node, item)) return false;
+    touch_pages(item.value);
+    return true;
   });
 }
 

@@ -52,4 +52,11 @@ class TreeCursor final : public runs::SortedCursor {
   std::array<Level, depth_most> path_;
 };
 
+/// Returns where in the file the node of an item begins.
+[[nodiscard]] std::size_t node_offset(const MappedFile& file, const runs::SortedCursor::Item& item);
+/// Reads the node at such an offset, without the tree. Returns false if it has another key, or is
+/// damaged.
+[[nodiscard]] bool read_node(const MappedFile& file, std::size_t offset, BytesView key,
+                             runs::SortedCursor::Item& item);
+
 }  // namespace coterie::lmdb

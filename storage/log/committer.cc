@@ -41,6 +41,7 @@ Committer::Committer(std::unique_ptr<LogWriter> writer, Worker& worker, const Cl
                      std::function<void()> on_progress)
     : writer_(std::move(writer)),
       worker_(worker),
+      clock_(clock),
       timers_(timers),
       options_(options),
       on_progress_(std::move(on_progress)),
@@ -53,7 +54,11 @@ Committer::Committer(std::unique_ptr<LogWriter> writer, Worker& worker, const Cl
                 }),
       written_(last),
       synced_(last),
-      sync_wanted_(last) {}
+      sync_wanted_(last),
+      gathering_timer_(timers, [this] {
+        flush();
+        on_progress_();
+      }) {}
 
 Committer::~Committer() {
   if (sync_timer_) timers_.cancel(*sync_timer_);
@@ -67,7 +72,7 @@ LogPosition Committer::add(std::span<const Write> writes, bool has_packed) {
 }
 
 void Committer::request_sync() {
-  sync_wanted_ = last();
+  if (std::exchange(sync_wanted_, last()) != last()) gathering_.on_write();
 }
 
 /// Returns true if a running or queued sync will cover all written data that callers of
@@ -90,10 +95,11 @@ void Committer::flush() {
   }
   if (may_write()) {
     write_there();
-  } else if (wants_sync() && written_ > synced_) {
+  } else if (wants_sync() && written_ > synced_ && !is_sync_coming()) {
     // Sync even while log writes are paused. The writes may be waiting for a checkpoint to free
     // space, and that checkpoint must wait for this sync.
-    sync_there();
+    const Duration wait = gathering_.wait(clock_.now());
+    wait == Duration::zero() ? sync_there() : gathering_timer_.start(wait);
   }
 }
 
@@ -167,6 +173,7 @@ void Committer::write_there() {
 }
 
 void Committer::sync_there() {
+  gathering_timer_.cancel();
   if (is_sync_coming()) return;
   auto job = std::make_shared<Job>();
   job->syncs = true;

@@ -8,6 +8,7 @@
 #include <span>
 #include <vector>
 
+#include "base/env/alarm.h"
 #include "base/env/clock.h"
 #include "base/env/timers.h"
 #include "base/env/worker.h"
@@ -18,6 +19,7 @@
 #include "storage/log/log_writer.h"
 #include "storage/log/segment_upkeep.h"
 #include "storage/log/slow_writes.h"
+#include "storage/log/sync_gathering.h"
 #include "storage/store.h"
 
 namespace coterie {
@@ -60,7 +62,8 @@ class Committer {
   void request_sync();
   /// Writes the pending batches, and starts a sync if request_sync() was called. If another sync is
   /// running, the new one is queued on the commit thread, and also covers anything written in the
-  /// meantime. Does not call `on_progress`, so check written() and failure() afterwards.
+  /// meantime. The sync of a busy log may wait a moment; see SyncGathering. Does not call
+  /// `on_progress`, so check written() and failure() afterwards.
   void flush();
   /// Frees the log segments that have no appends after `position`. Call this once everything up to
   /// `position` has been checkpointed.
@@ -82,8 +85,10 @@ class Committer {
   [[nodiscard]] std::uint64_t log_bytes() const { return segments_.log_bytes(); }
   [[nodiscard]] std::uint64_t log_id() const { return writer_->log_id(); }
   [[nodiscard]] std::uint64_t syncs() const { return syncs_; }
-  /// True while the commit thread writes or syncs.
-  [[nodiscard]] bool is_busy() const { return is_writing_ || !syncs_under_way_.empty(); }
+  /// True while the commit thread writes or syncs, or a sync waits for more appends.
+  [[nodiscard]] bool is_busy() const {
+    return is_writing_ || !syncs_under_way_.empty() || gathering_timer_.is_running();
+  }
 
  private:
   struct Job;
@@ -104,6 +109,7 @@ class Committer {
 
   const std::shared_ptr<LogWriter> writer_;
   Worker& worker_;
+  const Clock& clock_;
   Timers& timers_;
   const Options options_;
   const std::function<void()> on_progress_;
@@ -117,6 +123,8 @@ class Committer {
   // True while the commit thread is writing to the log. The event loop must not write meanwhile.
   bool is_writing_ = false;
   std::deque<std::shared_ptr<Job>> syncs_under_way_;
+  SyncGathering gathering_;
+  Alarm gathering_timer_;
   std::optional<TimerId> sync_timer_;
   std::optional<Error> failure_;
   std::uint64_t syncs_ = 0;

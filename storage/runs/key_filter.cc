@@ -73,7 +73,7 @@ Bytes make_filter(std::span<const std::uint64_t> hashes, std::uint64_t file,
   return out;
 }
 
-KeyFilter::KeyFilter(const Place& place, FilterMemory memory)
+KeyFilter::KeyFilter(const Place& place, MemoryShare memory)
     : place_(place), memory_(std::move(memory)) {
   if (memory_ == nullptr || place.blocks > *memory_ / sizeof(FilterBlock)) return;
   std::vector<FilterBlock> blocks(place.blocks);

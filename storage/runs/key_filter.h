@@ -39,8 +39,8 @@ struct alignas(64) FilterBlock {
   std::array<std::uint64_t, 8> words{};
 };
 
-/// The bytes that the filters of one table may still take in memory.
-using FilterMemory = std::shared_ptr<std::atomic<std::uint64_t>>;
+/// The bytes that the filters of one table, or its indexes, may still take in memory.
+using MemoryShare = std::shared_ptr<std::atomic<std::uint64_t>>;
 
 /// The filter of an open file. It is copied into memory if there is room. Otherwise each question
 /// reads the file, and may wait for the disk.
@@ -52,7 +52,7 @@ class KeyFilter {
     std::uint64_t blocks = 0;
   };
   /// `memory` may be null. Only one thread at a time may make the filters of a table.
-  KeyFilter(const Place& place, FilterMemory memory);
+  KeyFilter(const Place& place, MemoryShare memory);
   ~KeyFilter();
   KeyFilter(const KeyFilter&) = delete;
   KeyFilter& operator=(const KeyFilter&) = delete;
@@ -65,7 +65,7 @@ class KeyFilter {
 
  private:
   const Place place_;
-  const FilterMemory memory_;
+  const MemoryShare memory_;
   std::vector<FilterBlock> copy_;
 };
 

@@ -44,6 +44,7 @@ Result<bool> Merge::read(const Version& version, const Sizes& sizes) {
       return false;
     }
     const std::uint64_t bytes = entry_bytes(entry);
+    folder_->pace().count(bytes);
     step_bytes += bytes;
     draft_.all_read_bytes += bytes;
     draft_.read_bytes[cursor.file()] += bytes;

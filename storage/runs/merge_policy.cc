@@ -128,4 +128,18 @@ std::uint64_t merge_debt(const Version& version) {
   return std::min(debt, limits::merge_debt_most);
 }
 
+double merge_slack(const Version& version, std::uint64_t room_bytes) {
+  double slack = 1;
+  const auto hurry = [&](limits::Hurry by, std::uint64_t part, std::uint64_t whole) {
+    const double value = static_cast<double>(part) / std::max(1.0, static_cast<double>(whole));
+    slack = std::clamp((by.late - value) / (by.late - by.unhurried), 0.0, slack);
+  };
+  const Run::Sizes sizes = version.sizes();
+  hurry(limits::hurry_by_dead, sizes.dead_bytes, sizes.file_bytes);
+  hurry(limits::hurry_by_dead_and_cut, wasted_bytes(sizes), sizes.file_bytes);
+  hurry(limits::hurry_by_room, wasted_bytes(sizes), room_bytes);
+  for (const auto& runs : version.by_space) hurry(limits::hurry_by_runs, runs.size(), 1);
+  return slack;
+}
+
 }  // namespace coterie::runs

@@ -55,4 +55,8 @@ struct MergeRules {
 /// have fallen behind.
 [[nodiscard]] std::uint64_t merge_debt(const Version& version);
 
+/// Returns how much time the merges have to spare: 1 as a rule, less as runs or dead bytes pile up,
+/// and 0 when there is a debt or the disk fills. For `room_bytes`, see MergeRules.
+[[nodiscard]] double merge_slack(const Version& version, std::uint64_t room_bytes);
+
 }  // namespace coterie::runs

@@ -252,7 +252,10 @@ Result<bool> Merges::step() {
 }
 
 Result<bool> Merges::step_job(std::list<Job>::iterator job, std::uint64_t file_bytes) {
+  const bool frees_room = reclaiming_[index_of(job->merge.order().space)] != Reclaiming::nothing;
+  folder_.pace().set_awaited(job->is_compaction || job->bytes == 0 || frees_room);
   const auto done = job->merge.step({.file_bytes = file_bytes, .step_bytes = options_.step_bytes});
+  folder_.pace().set_awaited(false);
   if (done) {
     if (job->is_compaction && !job->merge.has_draft()) room_retries_ = 0;
     if (job->merge.is_done()) jobs_.erase(job);

@@ -136,6 +136,7 @@ Result<std::shared_ptr<const RunFile>> NewRuns::write_file(RunFolder& folder,
   RunFolder::NewFile& file = *files_.emplace_back(*std::move(made));
   for (const Table::Entry* entry : entries.first(count)) {
     if (auto done = file.add(run_entry(*entry)); !done) return std::unexpected(done.error());
+    folder.pace().count(entry_bytes(run_entry(*entry)));
   }
   entries = entries.subspan(count);
   return file.finish(older, part.dead_bytes * count / part.entries.size());

@@ -35,6 +35,21 @@ inline std::uint64_t head_of(const FileFacts& file, std::uint64_t key_hash, std:
   return scrambled(sum) >> 40 << checksum_shift | low_bits;
 }
 
+/// Sets `entry` and `link` from an item whose key has this hash. Returns false if the checksum is
+/// wrong.
+inline bool decode_item(const FileFacts& file, const SortedCursor::Item& item, std::uint64_t hash,
+                        RunEntry& entry, std::uint64_t& link) {
+  if (item.value.size() < head_bytes) return false;
+  std::uint64_t head = 0;
+  std::memcpy(&head, item.value.data(), head_bytes);
+  BytesView value = item.value;
+  value.remove_prefix(head_bytes);
+  link = head & link_mask;
+  entry = {.key = item.key,
+           .value = (head & marker_flag) != 0 ? std::nullopt : std::optional(value)};
+  return head == head_of(file, hash, head & (marker_flag | link_mask), value);
+}
+
 class UnreadableFile final : public SortedFile {
  public:
   [[nodiscard]] std::unique_ptr<SortedCursor> cursor() const override {
@@ -54,12 +69,13 @@ class UnreadableFile final : public SortedFile {
 }  // namespace
 
 RunFile::RunFile(FileFacts facts, std::string path, std::shared_ptr<const SortedFile> file,
-                 FilterMemory memory)
+                 const FileMemory& memory)
     : facts_(std::move(facts)),
       path_(std::move(path)),
       file_(std::move(file)),
       filter_({.file = file_.get(), .number = facts_.number, .blocks = facts_.filter_blocks},
-              std::move(memory)) {}
+              memory.filters),
+      index_(facts_.entries, facts_.file_bytes / 2, memory.indexes) {}
 
 RunFile::RunFile(FileFacts facts, std::string path)
     : RunFile(std::move(facts), std::move(path), std::make_shared<UnreadableFile>()) {
@@ -70,12 +86,37 @@ RunFile::~RunFile() {
   const std::unique_ptr<SortedCursor> idle(idle_cursor_.load());
 }
 
-Result<std::optional<RunEntry>> RunFile::find(BytesView key) const {
+Result<std::optional<RunEntry>> RunFile::find(BytesView key, std::uint64_t hash) const {
+  RunEntry entry;
+  const auto is_there = [&](std::uint64_t place) {
+    SortedCursor::Item item;
+    std::uint64_t link = 0;
+    return file_->show(place, key, item) &&
+           (decode_item(facts_, item, hash, entry, link) || is_planted("unchecked index"));
+  };
+  if (index_.find(hash, is_there)) return entry;
+  // Only the tree can prove that a key is absent, or that the file is damaged.
   FileCursor cursor(*this);
   const auto found = cursor.seek(key);
   if (found == FileCursor::Found::damage) return cursor.damage();
   if (found == FileCursor::Found::end || cursor.entry().key != key) return std::nullopt;
+  if (index_.is_in_use()) index_.add(hash, file_->place_of(cursor.item_));
   return cursor.entry();
+}
+
+void RunFile::fill_index(WritePace& pace) const {
+  if (!index_.is_in_use()) return;
+  const auto cursor = file_->cursor();
+  SortedCursor::Item item;
+  std::uintptr_t window = 0;
+  auto move = SortedCursor::Move::first;
+  for (std::uint64_t left = facts_.entries;
+       left > 0 && cursor->move(move, item) == SortedCursor::Found::item; --left) {
+    file_->read_ahead(item, ScanOrder::ascending, window);
+    index_.add(hash64(item.key), file_->place_of(item));
+    pace.count(item.key.size());
+    move = SortedCursor::Move::next;
+  }
 }
 
 Result<void> RunFile::read_remains(const OnEntry& on_entry, const OnGap& on_gap) const {
@@ -123,16 +164,8 @@ bool FileCursor::decode() {
     entry_ = {.key = item_.key, .value = item_.value};
     return true;
   }
-  if (item_.value.size() < head_bytes) return false;
-  std::uint64_t head = 0;
-  std::memcpy(&head, item_.value.data(), head_bytes);
-  BytesView value = item_.value;
-  value.remove_prefix(head_bytes);
   hash_ = hash64(item_.key);
-  link_ = head & link_mask;
-  entry_ = {.key = item_.key,
-            .value = (head & marker_flag) != 0 ? std::nullopt : std::optional(value)};
-  return head == head_of(file_.facts_, hash_, head & (marker_flag | link_mask), value);
+  return decode_item(file_.facts_, item_, hash_, entry_, link_);
 }
 
 /// Moves from the last key towards `above`, as far as the pages can be read.

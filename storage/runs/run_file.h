@@ -12,7 +12,9 @@
 #include "base/error.h"
 #include "storage/key_order.h"
 #include "storage/runs/key_filter.h"
+#include "storage/runs/key_index.h"
 #include "storage/runs/sorted_files.h"
+#include "storage/runs/write_pace.h"
 #include "storage/store.h"
 
 /// The files of a run. Each entry has a checksum, and a *link*, which is a hash of the key before
@@ -63,11 +65,17 @@ struct RunEntry {
   return Bytes(key) + '\0';
 }
 
+/// The memory that the files of one table share. Each part may be null.
+struct FileMemory {
+  MemoryShare filters;
+  MemoryShare indexes;
+};
+
 /// A file of a run. Any thread may call its methods.
 class RunFile {
  public:
   RunFile(FileFacts facts, std::string path, std::shared_ptr<const SortedFile> file,
-          FilterMemory memory = nullptr);
+          const FileMemory& memory = {});
   /// Stands for a file that cannot be opened. It is damaged, and its filter rules no key out.
   RunFile(FileFacts facts, std::string path);
   ~RunFile();
@@ -81,8 +89,12 @@ class RunFile {
     return facts_.is_old || filter_.may_hold(hash);
   }
   [[nodiscard]] const KeyFilter& filter() const { return filter_; }
-  /// Returns nullopt if the file has no entry for the key. Errors: corrupt.
-  [[nodiscard]] Result<std::optional<RunEntry>> find(BytesView key) const;
+  [[nodiscard]] const KeyIndex& index() const { return index_; }
+  /// Returns nullopt if the file has no entry for the key. `hash` is its hash64(). If the index
+  /// lacks the key, it learns it. Errors: corrupt.
+  [[nodiscard]] Result<std::optional<RunEntry>> find(BytesView key, std::uint64_t hash) const;
+  /// Puts all keys into the index. This reads the file, so call it while that is still in memory.
+  void fill_index(WritePace& pace) const;
   /// True once a read has met damage.
   [[nodiscard]] bool is_damaged() const { return is_damaged_; }
 
@@ -99,6 +111,7 @@ class RunFile {
   const std::string path_;
   const std::shared_ptr<const SortedFile> file_;
   const KeyFilter filter_;
+  const KeyIndex index_;
   // Making a cursor costs as much as a search, so the file keeps one for the next reader.
   mutable std::atomic<SortedCursor*> idle_cursor_ = nullptr;
   mutable std::atomic<bool> is_damaged_ = false;

@@ -74,17 +74,20 @@ Result<std::shared_ptr<const RunFile>> RunFolder::NewFile::finish(Runs older,
   const std::string path = folder_.path_of(facts);
   auto file = folder_.sorted_.open(path);
   if (!file) return std::unexpected(std::move(file).error());
-  return std::make_shared<const RunFile>(facts, path, *std::move(file), folder_.filter_memory_);
+  auto opened = std::make_shared<const RunFile>(facts, path, *std::move(file), folder_.memory_);
+  opened->fill_index(folder_.pace_);
+  return opened;
 }
 
-RunFolder::RunFolder(FileSystem& files, SortedFiles& sorted, std::string directory,
-                     std::uint64_t filter_bytes, bool has_other_copies)
+RunFolder::RunFolder(FileSystem& files, SortedFiles& sorted, Options options)
     : files_(files),
       sorted_(sorted),
-      directory_(std::move(directory)),
-      filter_memory_(std::make_shared<std::atomic<std::uint64_t>>(filter_bytes)),
-      has_other_copies_(has_other_copies),
-      reserve_(files, path_of("reserve")) {}
+      directory_(std::move(options.directory)),
+      memory_{.filters = std::make_shared<std::atomic<std::uint64_t>>(options.filter_bytes),
+              .indexes = std::make_shared<std::atomic<std::uint64_t>>(options.index_bytes)},
+      has_other_copies_(options.has_other_copies),
+      reserve_(files, path_of("reserve")),
+      pace_(std::move(options.sleep)) {}
 
 std::string RunFolder::path_of(std::string_view name) const {
   return directory_ + "/" + std::string(name);
@@ -188,7 +191,7 @@ Result<std::shared_ptr<const RunFile>> RunFolder::open_file(const FileFacts& fac
     return std::make_shared<const RunFile>(facts, path);
   }
   auto file = sorted_.open(path);
-  if (file) return std::make_shared<const RunFile>(facts, path, *std::move(file), filter_memory_);
+  if (file) return std::make_shared<const RunFile>(facts, path, *std::move(file), memory_);
   // Damage can also look like an error of the system, such as a map that is too large.
   const bool is_damaged =
       file.error().code == ErrorCode::corrupt ||

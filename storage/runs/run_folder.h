@@ -10,6 +10,7 @@
 #include "base/env/file.h"
 #include "storage/runs/disk_reserve.h"
 #include "storage/runs/version.h"
+#include "storage/runs/write_pace.h"
 
 namespace coterie::runs {
 
@@ -40,8 +41,15 @@ class RunFolder {
     std::optional<FileWriter> writer_;
   };
 
-  RunFolder(FileSystem& files, SortedFiles& sorted, std::string directory,
-            std::uint64_t filter_bytes, bool has_other_copies);
+  /// See RunTable::Options.
+  struct Options {
+    std::string directory;
+    std::uint64_t filter_bytes = 0;
+    std::uint64_t index_bytes = 0;
+    bool has_other_copies = false;
+    WritePace::Sleep sleep;
+  };
+  RunFolder(FileSystem& files, SortedFiles& sorted, Options options);
 
   /// Reads the manifest and opens its files. Then removes the files that a crash has left. A file
   /// that cannot be opened counts as damaged. Errors: corrupt, unsupported_version, io.
@@ -67,6 +75,7 @@ class RunFolder {
   [[nodiscard]] Result<bool> drop_converted_file();
   [[nodiscard]] bool has_removed_files() const { return !removed_.empty(); }
 
+  [[nodiscard]] WritePace& pace() { return pace_; }
   [[nodiscard]] DiskReserve& reserve() { return reserve_; }
   [[nodiscard]] const DiskReserve& reserve() const { return reserve_; }
   /// The free space of the disk together with the reserve.
@@ -93,9 +102,10 @@ class RunFolder {
   FileSystem& files_;
   SortedFiles& sorted_;
   const std::string directory_;
-  const FilterMemory filter_memory_;
+  const FileMemory memory_;
   const bool has_other_copies_;  // see RunTable::Options
   DiskReserve reserve_;
+  WritePace pace_;
   mutable std::mutex mutex_;  // guards current_
   std::shared_ptr<const Version> current_;
   std::atomic<std::uint64_t> version_number_ = 0;

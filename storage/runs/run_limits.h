@@ -15,6 +15,32 @@ inline constexpr std::uint64_t run_files = 128;
 // Each file needs about this much space besides its entries.
 inline constexpr std::uint64_t run_file_overhead_bytes = 24U << 10;
 
+// A file with fewer entries gets no hash index, because its tree is searched as quickly.
+inline constexpr std::uint64_t indexed_entries_least = 16;
+// Neither does a file of 128 MiB or more, whose places leave a slot fewer bits of the hash.
+inline constexpr unsigned index_hash_bits_least = 6;
+// A search of a hash index looks at this many slots at most.
+inline constexpr std::size_t index_probes = 32;
+
+// While it has time, the checkpoint thread rests this long after each `unrested_bytes` of entries.
+inline constexpr auto checkpoint_rest = std::chrono::milliseconds(8);
+inline constexpr std::uint64_t unrested_bytes = 128U << 10;
+// Work for which somebody waits, such as a compaction, rests only this part of the time.
+inline constexpr double awaited_slack = 0.25;
+// A checkpoint no longer rests when the next overlay is this full. Writers pause at twice that.
+inline constexpr double hurrying_overlay_part = 0.25;
+/// The rests of merges get shorter from `unhurried` on, and end at `late`.
+struct Hurry {
+  double unhurried = 0;
+  double late = 0;
+};
+inline constexpr Hurry hurry_by_runs{8, 12};  // of one space
+// Parts of the table. A merge of all runs begins at a third, and cuts the files as it goes.
+inline constexpr Hurry hurry_by_dead{0.35, 0.39};
+inline constexpr Hurry hurry_by_dead_and_cut{0.42, 0.5};
+// Dead and cut bytes, as a part of the free disk space.
+inline constexpr Hurry hurry_by_room{0.125, 0.25};
+
 // A merge begins when this many adjacent runs have a similar size.
 inline constexpr std::size_t runs_a_merge = 4;
 // All runs below this size count as equally large.

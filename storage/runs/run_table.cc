@@ -61,7 +61,12 @@ void RunTable::Options::fit_to_disk(std::uint64_t disk_bytes) {
 RunTable::RunTable(FileSystem& files, runs::SortedFiles& sorted, Options options)
     : files_(files),
       options_(std::move(options)),
-      folder_(files, sorted, options_.directory, options_.filter_bytes, options_.has_other_copies),
+      folder_(files, sorted,
+              {.directory = options_.directory,
+               .filter_bytes = options_.filter_bytes,
+               .index_bytes = options_.index_bytes,
+               .has_other_copies = options_.has_other_copies,
+               .sleep = options_.sleep}),
       merges_(folder_, options_.merges) {}
 
 Result<std::unique_ptr<RunTable>> RunTable::open(FileSystem& files, runs::SortedFiles& sorted,
@@ -146,6 +151,7 @@ void RunTable::reclaim() {
 void RunTable::measure() {
   is_beyond_repair_ = !merges_.lasting();
   const auto version = folder_.current();
+  folder_.pace().set_merge_slack(runs::merge_slack(*version, folder_.room_bytes()));
   const runs::Run::Sizes all = version->sizes();
   const std::uint64_t used = all.live_bytes() - std::min(all.live_bytes(), all.dead_bytes);
   Sizes sizes{.has_old_file = version->has_old_file()};

@@ -24,12 +24,16 @@ class RunTable final : public Table {
     runs::Merges::Options merges = {};
     /// The memory for filters. The filters of further files are read from the disk as needed.
     std::uint64_t filter_bytes = 64U << 20;
+    /// The memory for hash indexes. Reads of further files walk their trees.
+    std::uint64_t index_bytes = 64U << 20;
     /// Returns the free bytes of the disk. The event loop calls it often, so it may cache them. If
     /// it is not set, the table asks the file system.
     std::function<std::uint64_t()> disk_free = nullptr;
     /// True if other nodes can refill the table's records. It then gives up a file that is missing
     /// or cut short, instead of refusing to open.
     bool has_other_copies = false;
+    /// Blocks the checkpoint thread for a rest. If it is not set, the thread never rests.
+    runs::WritePace::Sleep sleep = nullptr;
 
     /// Makes the files so small that a merge finds room. `disk_bytes` is this table's share of the
     /// disk's capacity.
@@ -68,6 +72,7 @@ class RunTable final : public Table {
   [[nodiscard]] std::uint64_t free_bytes() const override;
   [[nodiscard]] Sizes sizes() const override;
   [[nodiscard]] std::uint64_t disk_free_bytes() const override;
+  void allow_rest(double slack) override { folder_.pace().allow(slack); }
   [[nodiscard]] bool wants_step() const override { return wants_step_; }
   [[nodiscard]] bool has_new_losses() const override;
   [[nodiscard]] std::vector<Loss> take_losses() override;

@@ -45,6 +45,16 @@ class SortedFile {
   /// place in `window`, which is 0 at first.
   virtual void read_ahead(const SortedCursor::Item& /*item*/, ScanOrder /*order*/,
                           std::uintptr_t& /*window*/) const {}
+  /// Returns a number for the place of an item that a cursor has shown. It lies between 1 and half
+  /// the size of the file. A file that has no such numbers returns 0.
+  [[nodiscard]] virtual std::uint64_t place_of(const SortedCursor::Item& /*item*/) const {
+    return 0;
+  }
+  /// Shows the item at a place. Returns false if it has another key, or is unreadable.
+  [[nodiscard]] virtual bool show(std::uint64_t /*place*/, BytesView /*key*/,
+                                  SortedCursor::Item& /*item*/) const {
+    return false;
+  }
   /// Copies a part of the file's filter. Returns false if that part is missing or unreadable.
   [[nodiscard]] virtual bool read_filter(std::size_t offset, std::span<char> out) const = 0;
 };

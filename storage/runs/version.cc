@@ -13,7 +13,7 @@ namespace {
 
 /// Calls `ask` for each file whose range has the key, from the newest on, until it returns true.
 /// `ask` gets the file and the key's hash.
-template <class Ask>
+template <bool reads_entry = false, class Ask>
 bool any_file_for(Runs runs, BytesView key, const Ask& ask) {
   const std::uint64_t hash = hash64(key);
   std::array<const RunFile*, 16> files;
@@ -24,6 +24,7 @@ bool any_file_for(Runs runs, BytesView key, const Ask& ask) {
       const auto pieces = runs.front().pieces_from(key);
       if (pieces.empty() || is_key_below(key, pieces.front().from)) continue;
       pieces.front().file->filter().prefetch(hash);
+      if (reads_entry) pieces.front().file->index().prefetch(hash);
       files[count++] = pieces.front().file.get();
     }
     for (const RunFile* file : std::span(files).first(count)) {
@@ -127,8 +128,8 @@ Runs older_than(Runs runs, std::uint64_t id) {
 
 Result<std::optional<RunEntry>> find_newest(Runs runs, BytesView key) {
   Result<std::optional<RunEntry>> entry;
-  any_file_for(runs, key, [&](const RunFile& file, std::uint64_t hash) {
-    if (file.may_hold(hash)) entry = file.find(key);
+  any_file_for<true>(runs, key, [&](const RunFile& file, std::uint64_t hash) {
+    if (file.may_hold(hash)) entry = file.find(key, hash);
     return !entry || *entry;
   });
   return entry;

@@ -127,6 +127,9 @@ class Table : public TableView {
   /// Returns the free space on the disk, which the table shares with the log.
   [[nodiscard]] virtual std::uint64_t disk_free_bytes() const { return UINT64_MAX; }
 
+  /// Lets a commit or a step rest once, so that it disturbs requests less. `slack` says how long,
+  /// from 0 to 1. Call this on the loop.
+  virtual void allow_rest(double /*slack*/) {}
   /// Returns true if step() may have work. Any thread may call this.
   [[nodiscard]] virtual bool wants_step() const { return false; }
 
