@@ -268,6 +268,7 @@ coordinator::Options Shard::coordinator_options() {
   coordinator::Options out = options_.coordinator;
   out.run = options_.run;
   out.running_now = [this] { return clock_.running_now(); };
+  out.turn_began = [this] { return env_.turns.began(); };
   out.memory = options_.memory_gauge;
   out.bucket_refusal = [this](BucketId bucket) { return sizes().refusal(bucket); };
   return out;

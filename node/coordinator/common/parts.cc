@@ -20,11 +20,11 @@ void Parts::refuse(ClientHandle client, const Error& error) {
   outbox.fail(client, error);
 }
 
-bool Parts::may_hedge(const TagParts& timer, Instant now) {
+bool Parts::may_hedge(const TagParts& timer, Instant now, bool is_free) {
   timers.add(
       now + std::max(overdue_least, 4 * read_latency.p95()),
       make_tag({.operation = timer.operation, .kind = timer.kind, .purpose = Purpose::overdue}));
-  return timer.purpose == Purpose::overdue || (!under_pressure && hedges.spend());
+  return timer.purpose == Purpose::overdue || (!under_pressure && (is_free || hedges.spend()));
 }
 
 void Parts::watch(Tag tag, Instant deadline, Instant now) {
@@ -94,7 +94,7 @@ PlaceOrder read_order(const Placement& placement, const Owners& owners, const Pe
     const std::uint64_t far = ~near >> place & 1;
     costs[place] = place == owners.self
                        ? 0
-                       : (reach + 1) << 33 | far << 32 | load.outstanding(owners.nodes[place]);
+                       : (reach + 1) << 33 | far << 32 | load.read_cost(owners.nodes[place]);
     std::size_t at = end++;
     for (; at > 0 && costs[place] < costs[order[at - 1]]; --at) order[at] = order[at - 1];
     order[at] = place;

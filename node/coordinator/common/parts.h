@@ -40,6 +40,8 @@ struct Options {
   std::span<const registers::Function> functions = {};
   /// Reads the clock. Unlike the `now` of an event, it advances during that event. May be empty.
   std::function<Instant()> running_now = {};
+  /// Returns Turns::began(). If it is empty, no get follows another one to its peer.
+  std::function<Instant()> turn_began = {};
   MemoryGauge memory = {};
   /// Returns the error for growth of a bucket that is at its size limit. May be empty.
   std::function<std::optional<Error>(BucketId)> bucket_refusal = {};
@@ -107,6 +109,17 @@ struct Parts {
   SpreadVersions spread = {};
 
   [[nodiscard]] bool is_full() const { return held_bytes >= options.held_bytes; }
+  /// These two return the load by which a read is planned. A scan is too heavy to follow a get.
+  [[nodiscard]] const PeerLoad& load_for_get() {
+    // Under pressure there are no hedges, so more gets would wait for a stalled peer.
+    const bool follows = options.turn_began && !under_pressure;
+    load.set_turn(follows ? std::optional(options.turn_began()) : std::nullopt);
+    return load;
+  }
+  [[nodiscard]] const PeerLoad& load_for_scan() {
+    load.set_turn(std::nullopt);
+    return load;
+  }
   /// Answers a client with an error, and counts the failure.
   void refuse(ClientHandle client, const Error& error);
   /// Sets a timer that makes the operation identified by `tag` check its deadline. If the deadline
@@ -116,7 +129,8 @@ struct Parts {
   /// Handles a read's timer for a hedge. Returns true if the read may ask one more owner. The first
   /// timer obeys the budget. A read that then waits several usual answer times is *overdue*: its
   /// owner may never answer, so it asks another one in any case.
-  [[nodiscard]] bool may_hedge(const TagParts& timer, Instant now);
+  /// If `is_free`, the hedge needs no budget.
+  [[nodiscard]] bool may_hedge(const TagParts& timer, Instant now, bool is_free = false);
   /// Returns the partition's current owners, so that a refused request can be sent again. `known`
   /// is the configuration that the request used. Returns nullopt if this node knows no later one
   /// yet.
@@ -265,7 +279,7 @@ using PlaceOrder = std::array<std::uint8_t, places_most>;
 
 /// Returns the indexes of the nodes in the order in which a read asks them: this node, the other
 /// owners, the fallbacks. Among the other owners, those most likely to answer come first, then
-/// those in this node's site, then those with the fewest unanswered requests. Only the first
+/// those in this node's site, then those with the lowest PeerLoad::read_cost(). Only the first
 /// Owners::readable entries are set.
 [[nodiscard]] PlaceOrder read_order(const Placement& placement, const Owners& owners,
                                     const PeerLoad& load);

@@ -61,6 +61,8 @@ struct GetState : AskedGet, ReadAttempt {
   /// has been answered.
   Places maybe_bare = 0;
   std::array<Answer, places_most> answers{};
+  /// The get has followed others to its peer. If that peer stalls, this must not cost it time.
+  bool has_free_hedge = false;
   bool has_full = false;  ///< an owner has sent its record, or said that there is none
 
   void reset();

@@ -72,7 +72,7 @@ void Gets::start(const Start& start, const Now& now) {
   get.partition = start.placement.partition;
   get.is_for_feed = start.get.for_feed;
   get.set_r(start.get.r, start.bucket, owners);
-  get.plan(start.placement, owners, get, parts_.load);
+  get.plan(start.placement, owners, get, parts_.load_for_get());
   get.is_sloppy = start.placement.is_sloppy;
   get.w = static_cast<std::uint8_t>(owners.readers() == owners.replicas
                                         ? start.bucket.lowest_w()
@@ -185,6 +185,7 @@ inline void Gets::ask_first(Operation& get, std::uint8_t owner, const Now& now) 
 
 void Gets::ask(Operation& get, std::uint8_t owner, bool is_full, const Now& now) {
   if (owner == get.owners.self) return read_local(get);
+  const bool is_planned = get.reads[owner] == Read::idle && !get.is_hedged;
   get.reads.set(owner, is_full ? Read::full : Read::digest);
   get.answers[owner].asked = now.time;
   const Target target{.node = get.owners.nodes[owner],
@@ -194,8 +195,11 @@ void Gets::ask(Operation& get, std::uint8_t owner, bool is_full, const Now& now)
       .key = get.key,
       .digest_only = !is_full,
       .stands_in = get.owners.is_fallback(owner)};
-  if (parts_.outbox.send_to(target, read, get.deadline)) return get.count(parts_, owner);
-  get.drop(owner, {.code = ErrorCode::closed, .message = "an owner cannot be reached"});
+  if (!parts_.outbox.send_to(target, read, get.deadline)) {
+    return get.drop(owner, {.code = ErrorCode::closed, .message = "an owner cannot be reached"});
+  }
+  get.count(parts_, owner);
+  if (is_planned && parts_.load.sent_get(target.node)) get.has_free_hedge = true;
 }
 
 void Gets::read_local(Operation& get) {
@@ -338,7 +342,7 @@ void Gets::on_hedge(const TagParts& timer, const Now& now) {
   const std::uint64_t id = timer.operation;
   Operation* get = operations_.find(id);
   if (get == nullptr) return;
-  if (parts_.may_hedge(timer, now.time)) {
+  if (parts_.may_hedge(timer, now.time, std::exchange(get->has_free_hedge, false))) {
     get->repair.end_late_spread(now.time);
     get->is_hedged = true;
     get->note_silence(now.time);
@@ -452,7 +456,7 @@ bool Gets::move_on(Operation& get, const Now& now) {
     // has seen every acknowledged write. A normal read is safe, because it raises its R to match
     // the new W. A read whose R is `local` or `each` cannot do that, so it also assumes W = 1.
     if (again.is_weak || again.r_sites != SiteQuorum::none) again.w = 1;
-    again.plan(later.placement, later.owners, again, parts_.load);
+    again.plan(later.placement, later.owners, again, parts_.load_for_get());
     retry(get, next, again, now);
   };
   return coordinator::move_on(parts_, operations_, get, Kind::get, go_on,

@@ -172,7 +172,7 @@ void Scans::start(const Start& start, const Now& now) {
     operation.renew_r(parts_.outbox, owners);
   }
   widen_for_removal(operation, parts_.outbox, start.placement, owners);
-  operation.plan(start.placement, owners, operation, parts_.load);
+  operation.plan(start.placement, owners, operation, parts_.load_for_scan());
   operation.flush = parts_.outbox.flush_state(start.bucket.id);
   if (operation.is_weak) ++parts_.counters.weak;
   if (operation.floors) read_standing(operation);
@@ -202,7 +202,7 @@ bool Scans::move_on(std::uint64_t id, Operation& operation, const Now& now) {
   const auto go_on = [&](std::uint64_t next, Operation& again, const Later& later) {
     again.renew_r(parts_.outbox, later.owners);
     widen_for_removal(again, parts_.outbox, later.placement, later.owners);
-    again.plan(later.placement, later.owners, again, parts_.load);
+    again.plan(later.placement, later.owners, again, parts_.load_for_scan());
     release(id, operation);
     add_timers(next, again, now);
     advance(next, again, now);

@@ -19,6 +19,8 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Duration checkpoint_poll = 20ms;
+/// A retry that has been due for this long is held back by something else.
+constexpr Duration late_retry = 1s;
 /// A refill gives up after so many local errors in a row.
 constexpr unsigned refill_holds = 50;
 constexpr Backoff stream_backoff{limits::stream_back_off_least, limits::stream_back_off_most};
@@ -604,7 +606,8 @@ StreamStatus Streams::status_of(PartitionId partition, const Incoming& incoming,
   const bool is_idle = incoming.asked == 0 && incoming.session == 0;
   // If the rate limit or other streams have delayed the retry, the error may be out of date.
   const bool is_out_of_date =
-      incoming.asked == 0 && due_of(incoming) < now - 1s && store.state == StoreState::healthy &&
+      incoming.asked == 0 && due_of(incoming) < now - late_retry &&
+      store.state == StoreState::healthy &&
       (!incoming.sources.contains(incoming.current) || env_.port.is_reachable(incoming.current));
   const bool awaits_checkpoint = incoming.has_all && unstored_.contains(partition);
   if (incoming.is_filled || (awaits_checkpoint && store.state == StoreState::healthy)) {

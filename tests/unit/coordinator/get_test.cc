@@ -1,6 +1,8 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <array>
+#include <ranges>
 
 #include "tests/unit/coordinator/cluster.h"
 
@@ -259,6 +261,75 @@ TEST_CASE("an overdue read asks another owner without a budget, also under press
   cluster.pass(4 * coordinator::LatencyTracker::unknown + 2ms);
   cluster.deliver_all();
   CHECK(cluster.answer(client).values == std::vector<Bytes>{"v"});
+}
+
+/// Node 0 of three gets its reads in turns of an event loop.
+struct InTurns {
+  Cluster cluster{3, 2, 2};
+  Instant turn;
+
+  InTurns() {
+    cluster.nodes[0]->set_options({.turn_began = [this] { return turn; }});
+  }
+  /// Returns how many of the turn's reads each node is asked for.
+  std::array<std::size_t, 3> read(std::size_t reads) {
+    turn += 1ms;
+    const std::size_t before = cluster.queue.size();
+    for (std::size_t i = 0; i < reads; ++i) cluster.get(0, key);
+    std::array<std::size_t, 3> asked{};
+    for (const Message& message : cluster.queue | std::views::drop(before)) ++asked.at(message.to);
+    return asked;
+  }
+  void deliver_except_to(std::size_t node) {
+    while (cluster.deliver([&](const Message& message) { return message.to != node; })) continue;
+  }
+};
+
+TEST_CASE("the reads of one turn go to one peer, and those of the next to the less loaded one") {
+  InTurns world;
+  CHECK(world.read(10) == std::array<std::size_t, 3>{0, 10, 0});
+  CHECK(world.read(10) == std::array<std::size_t, 3>{0, 0, 10});
+  const auto asked = world.read(400);
+  CHECK(asked[1] == 200);
+  CHECK(asked[2] == 200);
+}
+
+TEST_CASE("under pressure, the reads of one turn are split evenly") {
+  InTurns world;
+  world.cluster.nodes[0]->coordinator().set_under_pressure(true);
+  CHECK(world.read(10)[1] == 5);
+}
+
+TEST_CASE("bursts of reads alternate between idle peers") {
+  InTurns world;
+  for (std::size_t turn = 0; turn < 6; ++turn) {
+    CHECK(world.read(10)[1 + turn % 2] == 10);
+    world.cluster.deliver_all();
+  }
+}
+
+TEST_CASE("later turns avoid a peer whose reads are open") {
+  InTurns world;
+  REQUIRE(world.read(5)[1] == 5);
+  for (int turn = 0; turn < 20; ++turn) {
+    CHECK(world.read(30)[1] == 0);
+    world.deliver_except_to(1);
+  }
+}
+
+TEST_CASE("a stalled peer holds up no more reads than if they had been split evenly") {
+  const auto held_up = [](std::size_t reads, bool follow) {
+    InTurns world;
+    if (!follow) world.cluster.nodes[0]->set_options({});
+    CHECK(world.read(reads)[1] == (follow ? reads : reads / 2));
+    world.deliver_except_to(1);
+    world.cluster.pass(coordinator::LatencyTracker::unknown + 2ms);
+    world.deliver_except_to(1);
+    return world.cluster.nodes[0]->coordinator().operations();
+  };
+  for (const std::size_t reads : {2U, 20U, 50U, 64U}) {
+    CHECK(held_up(reads, true) <= held_up(reads, false));
+  }
 }
 
 TEST_CASE("a slow first record does not hold up a read whose digests are there") {

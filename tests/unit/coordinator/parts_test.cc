@@ -199,6 +199,23 @@ TEST_CASE("hedges are a twentieth of the reads, a few at once") {
   CHECK(hedges == 10);
 }
 
+TEST_CASE("reads do not follow another one to a peer that is far behind") {
+  PeerLoad load;
+  const NodeId slow{.high = 1, .low = 1};
+  const NodeId quick{.high = 0, .low = 2};
+  load.set_turn(Instant());
+  load.sent(slow);
+  CHECK_FALSE(load.sent_get(slow));
+  for (std::uint32_t i = 0; i < limits::following_backlog; ++i) load.sent(slow);
+  CHECK(load.read_cost(slow) < load.read_cost(quick));
+  load.set_turn(std::nullopt);
+  CHECK(load.read_cost(slow) > load.read_cost(quick));
+  load.set_turn(Instant());
+  load.sent(slow);
+  load.sent(slow);
+  CHECK(load.read_cost(slow) > load.read_cost(quick));
+}
+
 TEST_CASE("outstanding requests are counted a peer") {
   PeerLoad load;
   const NodeId a{.high = 1, .low = 1};
