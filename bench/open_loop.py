@@ -12,7 +12,8 @@ from peers import Cluster, Failed, call
 
 
 def bench_command(options: argparse.Namespace, cluster: Cluster, *more: str) -> list[str]:
-    return [options.bench, "--json", "--seed", cluster.seeds(), "--bucket", "commit",
+    return [options.bench, "--json", "--seed", cluster.seeds(),
+            "--bucket", getattr(options, "bucket", "commit"),
             "--records", str(options.records), "--value-size", str(options.value_size),
             "--connections", str(options.connections), "--read-ratio", "0.5", "--warm-up", "2s",
             *more]

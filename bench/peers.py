@@ -1,8 +1,10 @@
 """Starts, watches and stops peers on this machine, for the scripts in this directory."""
 
 import argparse
+import contextlib
 import json
 import os
+import pathlib
 import re
 import runpy
 import shutil
@@ -143,6 +145,16 @@ class Cluster:
 
     def pids(self) -> str:
         return ",".join(str(peer.process.pid) for peer in self.peers)
+
+    def threads(self, prefix: str = "") -> list[pathlib.Path]:
+        """Returns the folders in /proc of the peers' threads whose names begin with `prefix`."""
+        found = []
+        for peer in self.peers:
+            for thread in pathlib.Path(f"/proc/{peer.process.pid}/task").iterdir():
+                with contextlib.suppress(OSError):  # the thread has ended
+                    if (thread / "comm").read_text().startswith(prefix):
+                        found.append(thread)
+        return found
 
     def target(self, bucket: str = "commit") -> list[str]:
         """Returns the options with which coterie-bench measures a bucket of this cluster."""

@@ -286,6 +286,11 @@ class SideBySide(unittest.TestCase):
         for name in ("800 small puts at once", "48 writers of a set of 20"):
             self.assertGreater(float(rows[name][1]), 0, name)
 
+    def test_tail_sorts_the_seconds_of_its_load(self):
+        rows = self.rows("tail", "--duration", "3", "--rate", "200")
+        self.assertGreater(int(rows["without a checkpoint or merge"][0]), 0)
+        self.assertGreater(float(rows["without a checkpoint or merge"][1]), 0)
+
     def test_python_client_measures_both_clients(self):
         # The Python that runs the tests has httpx.
         rows = self.rows("python_client", "--duration", "0.2", python=sys.executable)
