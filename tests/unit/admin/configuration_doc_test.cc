@@ -19,7 +19,7 @@ std::string read(const char* path) {
   return {std::istreambuf_iterator<char>(file), {}};
 }
 
-/// Reads the constants of base/limits.h. A value is a number, a duration (converted to ms) or an
+/// Reads the constants of base/limits.h. A value is a number, a duration (in whole ms) or an
 /// earlier constant, or two of these with an operator between them.
 class Limits {
  public:
@@ -37,11 +37,12 @@ class Limits {
 
  private:
   [[nodiscard]] std::optional<std::uint64_t> term(const std::string& text) const {
-    static const std::regex number(R"(\s*(\d+)(ULL|U|ms|s|min|h)?\s*)");
+    static const std::regex number(R"(\s*(\d+)(ULL|U|us|ms|s|min|h)?\s*)");
     static const std::map<std::string, std::uint64_t> units = {
         {"ms", 1}, {"s", 1000}, {"min", 60'000}, {"h", 3'600'000}};
     std::smatch match;
     if (std::regex_match(text, match, number)) {
+      if (match[2] == "us") return std::stoull(match[1]) / 1000;
       const auto unit = units.find(match[2]);
       return std::stoull(match[1]) * (unit == units.end() ? 1 : unit->second);
     }
@@ -95,6 +96,7 @@ TEST_CASE("docs/reference/configuration.md states its limits as base/limits.h ha
   CHECK(limits.values.at("key_bytes") == 400);
   CHECK(limits.values.at("stored_key_bytes") == 414);
   CHECK(limits.values.at("overlay_age") == 60000);
+  CHECK(limits.values.at("sync_gap") == 1);
   CHECK(limits.values.at("map_bytes_a_node") == std::uint64_t{1} << 40);
   CHECK(limits.values.size() == occurrences(read(COTERIE_LIMITS_HEADER), "\ninline constexpr "));
   const std::string table = page.substr(page.find("| limit | value |"));
