@@ -45,7 +45,7 @@ Backlog CheckpointSchedule::backlog() const {
 void CheckpointSchedule::end_turn() {
   held_writers_ = holds_writers();
   if (!checkpointer_.is_busy()) return;
-  // If even a checkpoint without rests needs all the time for them, the next one must not rest.
+  // After a lag, rests resume only if the next overlay stays below a quarter without them.
   const double late = had_lagged_ ? limits::hurrying_overlay_part : 1;
   if (held_writers_ || filled() >= late) has_lagged_ = true;
 }

@@ -69,8 +69,8 @@ class CheckpointSchedule {
   /// the pause. Call this at the end of each turn.
   void end_turn();
   /// Returns 1 if the checkpoint thread may work slowly. Returns less as the next overlay fills,
-  /// and for an awaited checkpoint. Returns 0 if room is short, or if this checkpoint or the one
-  /// before it has made writers wait.
+  /// and for an awaited checkpoint. Returns 0 if room is short, or if checkpoints have lagged
+  /// lately.
   [[nodiscard]] double slack() const;
   /// Returns true if log writes were paused for a checkpoint at the end of the last turn, and may
   /// continue now.

@@ -58,7 +58,7 @@ class Committer {
   /// append's log position. A batch that is full may be written at once. For `has_packed`, see
   /// LogBatches::add().
   LogPosition add(std::span<const Write> writes, bool has_packed);
-  /// Makes the next flush() begin a sync of everything added so far.
+  /// Asks for a sync of everything added so far; see flush().
   void request_sync();
   /// Writes the pending batches, and starts a sync if request_sync() was called. If another sync is
   /// running, the new one is queued on the commit thread, and also covers anything written in the

@@ -17,7 +17,7 @@ inline constexpr std::uint64_t run_file_overhead_bytes = 24U << 10;
 
 // A file with fewer entries gets no hash index, because its tree is searched as quickly.
 inline constexpr std::uint64_t indexed_entries_least = 16;
-// Neither does a file of 128 MiB or more, whose places leave a slot fewer bits of the hash.
+// A file of 128 MiB or more gets no index, because a slot would have too few bits of the hash.
 inline constexpr unsigned index_hash_bits_least = 6;
 // A search of a hash index looks at this many slots at most.
 inline constexpr std::size_t index_probes = 32;

@@ -109,9 +109,9 @@ struct Parts {
   SpreadVersions spread = {};
 
   [[nodiscard]] bool is_full() const { return held_bytes >= options.held_bytes; }
-  /// These two return the load by which a read is planned. A scan is too heavy to follow a get.
+  /// These return the peers' load for planning a get or a scan. Scans never follow gets.
   [[nodiscard]] const PeerLoad& load_for_get() {
-    // Under pressure there are no hedges, so more gets would wait for a stalled peer.
+    // Under pressure only overdue reads are hedged, so more gets would wait for a stalled peer.
     const bool follows = options.turn_began && !under_pressure;
     load.set_turn(follows ? std::optional(options.turn_began()) : std::nullopt);
     return load;
