@@ -43,6 +43,7 @@ class Cluster:
     def __init__(self, node: str, tools: str, directory: str) -> None:
         self.node, self.tools, self.directory = node, tools, directory
         self.peers: list[Peer] = []
+        self.checkpoints: list[float | None] = []  # of each peer, when the round began
         self.lock = threading.Lock()  # guards the next two members
         self.started_tools: list[subprocess.Popen[str]] = []
         self.is_killed = False
@@ -101,11 +102,15 @@ class Cluster:
             expect(len((peer.get("/v1/status") or {}).get("nodes", [])), len(self.peers), "status")
             expect(bool(peer.metric("coterie_requests_total")), True, f"{peer.name} has served")
 
+    def begin_round(self) -> None:
+        self.checkpoints = [peer.metric(CHECKPOINTS) for peer in self.peers]
+
     def compact(self) -> None:
         """Makes each node write a checkpoint and merge its runs. Later reads reach the files."""
         self.admin("compact")
-        for peer in self.peers:
-            expect(bool(peer.metric(CHECKPOINTS)), True, f"{peer.name} has made a checkpoint")
+        for peer, count in zip(self.peers, self.checkpoints, strict=True):
+            expect(peer.metric(CHECKPOINTS) != count, True,
+                   f"{peer.name} has made a checkpoint in this round")
 
     def join(self) -> None:
         self.add(dict(zip(PORTS, free_ports(len(PORTS)))), [])
