@@ -45,7 +45,7 @@ Backlog CheckpointSchedule::backlog() const {
 void CheckpointSchedule::end_turn() {
   held_writers_ = holds_writers();
   if (!checkpointer_.is_busy()) return;
-  // After a lag, rests resume only if the next overlay stays below a quarter without them.
+  // After a lag, rests resume when a checkpoint ends with the next overlay under a quarter full.
   const double late = had_lagged_ ? limits::hurrying_overlay_part : 1;
   if (held_writers_ || filled() >= late) has_lagged_ = true;
 }

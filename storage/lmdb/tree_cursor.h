@@ -54,8 +54,8 @@ class TreeCursor final : public runs::SortedCursor {
 
 /// Returns where in the file the node of an item begins.
 [[nodiscard]] std::size_t node_offset(const MappedFile& file, const runs::SortedCursor::Item& item);
-/// Reads the node at such an offset, without the tree. Returns false if it has another key, or is
-/// damaged.
+/// Reads the node at an offset from node_offset(), without walking the tree. Returns false if the
+/// node has another key, or is damaged.
 [[nodiscard]] bool read_node(const MappedFile& file, std::size_t offset, BytesView key,
                              runs::SortedCursor::Item& item);
 

@@ -22,10 +22,10 @@ inline constexpr unsigned index_hash_bits_least = 6;
 // A search of a hash index looks at this many slots at most.
 inline constexpr std::size_t index_probes = 32;
 
-// While it has time, the checkpoint thread rests this long after each `unrested_bytes` of entries.
+// The checkpoint thread sleeps at most this long after each `unrested_bytes` of entries.
 inline constexpr auto checkpoint_rest = std::chrono::milliseconds(8);
 inline constexpr std::uint64_t unrested_bytes = 128U << 10;
-// Work for which somebody waits, such as a compaction, rests only this part of the time.
+// If a caller waits for the work, as for a compaction, each sleep is multiplied by this factor.
 inline constexpr double awaited_slack = 0.25;
 // A checkpoint no longer rests when the next overlay is this full. Writers pause at twice that.
 inline constexpr double hurrying_overlay_part = 0.25;

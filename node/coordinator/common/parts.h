@@ -40,7 +40,7 @@ struct Options {
   std::span<const registers::Function> functions = {};
   /// Reads the clock. Unlike the `now` of an event, it advances during that event. May be empty.
   std::function<Instant()> running_now = {};
-  /// Returns Turns::began(). If it is empty, no get follows another one to its peer.
+  /// Returns the start of the loop's turn. If this is not set, gets are not grouped by peer.
   std::function<Instant()> turn_began = {};
   MemoryGauge memory = {};
   /// Returns the error for growth of a bucket that is at its size limit. May be empty.

@@ -19,7 +19,7 @@ std::string read(const char* path) {
   return {std::istreambuf_iterator<char>(file), {}};
 }
 
-/// Reads the constants of base/limits.h. A value is a number, a duration (in whole ms) or an
+/// Reads the constants of base/limits.h. A value is a number, a duration (rounded down to ms) or an
 /// earlier constant, or two of these with an operator between them.
 class Limits {
  public:
