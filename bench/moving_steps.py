@@ -123,15 +123,10 @@ class Site:
         self.cluster.wait_ready()
         self.wait(self.is_well, "all is well")
 
-    def drop_files(self) -> None:
-        os.sync()
-        for file in self.files():
-            os.posix_fadvise(file, 0, 0, os.POSIX_FADV_DONTNEED)
-
     def restart(self, drops_files: bool) -> None:
         self.stop(self.cluster.peers)
         if drops_files:
-            self.drop_files()
+            self.cluster.drop_files()
         self.start()
 
     def wait(self, condition: Callable[[], object], what: str, pause: float = 0.2) -> None:

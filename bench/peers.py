@@ -156,6 +156,32 @@ class Cluster:
                         found.append(thread)
         return found
 
+    def checkpoint_seconds(self) -> float:
+        """Returns the CPU that the peers have used for checkpoints and merges."""
+        threads = self.threads("checkpoint")
+        if not threads:
+            raise Failed("the peers have no checkpoint threads")
+        return sum(int((each / "schedstat").read_text().split()[0]) for each in threads) / 1e9
+
+    def drop_files(self) -> None:
+        """Drops the files of the stopped peers from memory."""
+        os.sync()
+        for path in (path for peer in self.peers for path in pathlib.Path(peer.data).rglob("*")):
+            if path.is_file():
+                with path.open("rb") as file:
+                    os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
+    def restart_cold(self) -> None:
+        """Restarts the peers, and drops their files from memory in between."""
+        for peer in self.peers:
+            peer.end()
+        for peer in self.peers:
+            peer.stop()
+        self.drop_files()
+        for peer in self.peers:
+            peer.start(self.options.node, self.before, self.environment(peer.name))
+        self.wait_ready()
+
     def target(self, bucket: str = "commit") -> list[str]:
         """Returns the options with which coterie-bench measures a bucket of this cluster."""
         return ["--seed", self.seeds(), "--bucket", bucket, "--server-pids", self.pids()]

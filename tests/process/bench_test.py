@@ -286,6 +286,13 @@ class SideBySide(unittest.TestCase):
         for name in ("800 small puts at once", "48 writers of a set of 20"):
             self.assertGreater(float(rows[name][1]), 0, name)
 
+    def test_tenants_can_give_the_shard_a_core(self):
+        if len(os.sched_getaffinity(0)) < 2:
+            self.skipTest("needs two cores")
+        rows = self.rows("tenants", "--duration", "0.5", "--members", "20", "--peers", "1",
+                         "--own-cores")
+        self.assertGreater(float(rows["800 small puts at once"][1]), 0)
+
     def test_tail_sorts_the_seconds_of_its_load(self):
         rows = self.rows("tail", "--duration", "3", "--rate", "200")
         self.assertGreater(int(rows["without a checkpoint or merge"][0]), 0)
@@ -322,8 +329,9 @@ class SideBySide(unittest.TestCase):
 
     def test_costs_can_compare_only_the_reads_of_one_port(self):
         rows = self.rows("costs", "--duration", "0.2", "--records", "1000", "--parts", "builds",
-                         "--ports", "native", "--only-reads")
-        self.assertEqual([title for title in rows if "in progress" in title or "new key" in title],
+                         "--ports", "native", "--only-reads", "--cold", "--value-size", "5000")
+        self.assertGreater(float(rows["native get, 1 in progress, rate"][0]), 0)
+        self.assertEqual([title for title in rows if title.endswith("progress") or "new" in title],
                          ["a new key at the native port", "native get, 1 in progress",
                           "native get, 16 in progress"])
 
