@@ -459,10 +459,10 @@ inline constexpr auto register_yield_most = 1s;
 inline constexpr auto register_yield_pause = 2ms;
 // A read waits at least this long before it asks the owners that it has spared.
 inline constexpr auto register_hedge_least = 2ms;
-// Up to `following_gets` gets of one turn go to the same peer. They stop when that peer has about
-// `following_backlog` more open requests than the next owner, not counting these gets.
-inline constexpr std::uint32_t following_gets = 64;
-inline constexpr std::uint32_t following_backlog = 16;
+// Up to `grouped_gets` gets of one turn go to the same peer. They stop when that peer has about
+// `grouping_backlog` more open requests than the next owner, not counting these gets.
+inline constexpr std::uint32_t grouped_gets = 64;
+inline constexpr std::uint32_t grouping_backlog = 16;
 // One read in this many asks all owners, to find out which of them answer first.
 inline constexpr unsigned register_race_period = 64;
 // A shard remembers at most this many owners that have lost such a race.

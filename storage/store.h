@@ -195,7 +195,9 @@ struct StoreStatus {
   std::string value_trouble{};
   /// True while the encryption of old values waits for a record that the disk cannot read.
   bool waits_for_refill = false;
-  std::uint64_t runs = 0;  // the number of sorted runs in the table
+  std::uint64_t runs = 0;             // the number of sorted runs in the table
+  std::uint64_t key_index_bytes = 0;  // the memory for the hash indexes of their files
+  std::uint64_t rests = 0;            // how often checkpoints and merges have paused for clients
   /// Why the table cannot merge, convert or cut its files. Empty if it can.
   std::string table_trouble{};
 

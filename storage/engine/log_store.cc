@@ -422,6 +422,8 @@ StoreStatus LogStore::status() const {
           .value_trouble = value_upkeep_.trouble(),
           .waits_for_refill = value_upkeep_.failed_reads() > 0,
           .runs = sizes.runs,
+          .key_index_bytes = sizes.index_bytes,
+          .rests = parts_.table.rests(),
           .table_trouble = table_trouble()};
 }
 

@@ -25,6 +25,7 @@ class KeyIndex {
   KeyIndex& operator=(const KeyIndex&) = delete;
 
   [[nodiscard]] bool is_in_use() const { return size_ != 0; }
+  [[nodiscard]] std::uint64_t bytes() const { return is_in_use() ? bytes_for(size_) : 0; }
   /// Starts to load the slots for this hash into the CPU's cache.
   void prefetch(std::uint64_t hash) const { __builtin_prefetch(slots_.get() + first_slot(hash)); }
   /// Calls `is_there` with each place that may have the key, until it returns true.

@@ -76,6 +76,7 @@ class RunFolder {
   [[nodiscard]] bool has_removed_files() const { return !removed_.empty(); }
 
   [[nodiscard]] WritePace& pace() { return pace_; }
+  [[nodiscard]] const WritePace& pace() const { return pace_; }
   [[nodiscard]] DiskReserve& reserve() { return reserve_; }
   [[nodiscard]] const DiskReserve& reserve() const { return reserve_; }
   /// The free space of the disk together with the reserve.

@@ -160,6 +160,7 @@ void RunTable::measure() {
     for (const runs::Run& run : of_space) {
       for (const runs::RunFile* file : run.files()) {
         if (!file->facts().is_old) sizes.file_bytes += file->facts().file_bytes;
+        sizes.index_bytes += file->index().bytes();
       }
     }
   }
@@ -206,6 +207,7 @@ Result<bool> RunTable::step() {
   const std::uint64_t before = folder_.version_number();
   const auto has_dropped = folder_.drop_converted_file();
   auto has_worked = merges_.step();
+  has_met_damage_ = false;
   if (!has_worked.value_or(true)) has_worked = has_dropped;
   if (folder_.version_number() != before || has_dropped.value_or(false) || !merges_.lasting())
     measure();
@@ -313,6 +315,7 @@ Result<void> RunTable::check_no_loss(Space space) const {
 }
 
 std::unexpected<Error> RunTable::on_damage(Error error) const {
+  has_met_damage_ = true;
   wants_step_ = true;
   return std::unexpected(std::move(error));
 }

@@ -72,7 +72,8 @@ class RunTable final : public Table {
   [[nodiscard]] std::uint64_t free_bytes() const override;
   [[nodiscard]] Sizes sizes() const override;
   [[nodiscard]] std::uint64_t disk_free_bytes() const override;
-  void allow_rest(double slack) override { folder_.pace().allow(slack); }
+  void allow_rest(double slack) override { folder_.pace().allow(has_met_damage_ ? 0 : slack); }
+  [[nodiscard]] std::uint64_t rests() const override { return folder_.pace().rests(); }
   [[nodiscard]] bool wants_step() const override { return wants_step_; }
   [[nodiscard]] bool has_new_losses() const override;
   [[nodiscard]] std::vector<Loss> take_losses() override;
@@ -139,6 +140,8 @@ class RunTable final : public Table {
   std::atomic<std::uint64_t> merge_room_bytes_ = 0;
   std::atomic<bool> is_beyond_repair_ = false;
   mutable std::atomic<bool> wants_step_ = true;
+  // Reads fail until the next step has salvaged the file, so the thread must not rest before that.
+  mutable std::atomic<bool> has_met_damage_ = false;
 };
 
 }  // namespace coterie

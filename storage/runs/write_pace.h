@@ -34,18 +34,22 @@ class WritePace {
     unrested_bytes_ += bytes;
     if (unrested_bytes_ >= limits::unrested_bytes) rest();
   }
+  /// Returns the number of rests so far. Any thread may call this.
+  [[nodiscard]] std::uint64_t rests() const { return rests_.load(std::memory_order_relaxed); }
 
  private:
   void rest() {
     unrested_bytes_ = 0;
     const double slack = std::min({allowed_.exchange(0, std::memory_order_relaxed), merge_slack_,
                                    is_awaited_ ? limits::awaited_slack : 1});
-    if (slack > 0 && sleep_)
-      sleep_(std::chrono::duration_cast<Duration>(limits::checkpoint_rest * slack));
+    if (slack <= 0 || !sleep_) return;
+    rests_.fetch_add(1, std::memory_order_relaxed);
+    sleep_(std::chrono::duration_cast<Duration>(limits::checkpoint_rest * slack));
   }
 
   const Sleep sleep_;
   std::atomic<double> allowed_ = 0;
+  std::atomic<std::uint64_t> rests_ = 0;
   double merge_slack_ = 1;
   bool is_awaited_ = false;
   std::uint64_t unrested_bytes_ = 0;

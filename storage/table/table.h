@@ -120,6 +120,8 @@ class Table : public TableView {
     std::uint64_t reclaimable_bytes = 0;
     /// The number of sorted runs in all spaces.
     std::uint64_t runs = 0;
+    /// The memory that the hash indexes of the files may fill.
+    std::uint64_t index_bytes = 0;
     /// True while the table has the file of an earlier release. A compaction converts it.
     bool has_old_file = false;
   };
@@ -130,6 +132,8 @@ class Table : public TableView {
   /// Lets a commit or a step rest once, so that it disturbs requests less. `slack` says how long,
   /// from 0 to 1. Call this on the loop.
   virtual void allow_rest(double /*slack*/) {}
+  /// Returns how often commits and steps have rested. Any thread may call this.
+  [[nodiscard]] virtual std::uint64_t rests() const { return 0; }
   /// Returns true if step() may have work. Any thread may call this.
   [[nodiscard]] virtual bool wants_step() const { return false; }
 

@@ -95,7 +95,7 @@ foreach name, options : {
   'sizes': {'suites': ['asan']},
   'snapshots': {},
   'surroundings': {'needs': coterie_bench},
-  'table': {},
+  'table': {'needs': coterie_bench},
   'threads': {'suites': ['asan', 'tsan']},
   'tls': {'needs': coterie_bench},
   'tools': {'needs': client_example},

@@ -1,10 +1,11 @@
-"""Damage to the files of a table, with real nodes."""
+"""The table of real nodes: damage to its files, and its work beside clients."""
 
 import os
 import pathlib
+import subprocess
 import unittest
 
-from cluster import ADMIN, COTERIE, PATIENCE, Cluster, run, wait_until
+from cluster import ADMIN, BUILD, COTERIE, PATIENCE, Cluster, run, wait_until
 
 KEYS = 3000
 PAGE = 4096
@@ -38,6 +39,25 @@ class TableCluster(Cluster):
     def file_with(self, text):
         return next(path for path in pathlib.Path(self.peers[-1].data).glob("*/lmdb/run-*")
                     if text in path.read_bytes())
+
+
+class BesideClients(unittest.TestCase):
+    def test_gets_share_packets_and_a_merge_rests_and_indexes_its_keys(self):
+        with TableCluster(shards=1) as cluster:
+            cluster.start()
+            bench = [os.path.join(BUILD, "coterie-bench"), *cluster.seeds(), "--records", str(KEYS),
+                     "--value-size", "500"]
+            self.assertEqual(run([*bench, "--load-only"])[0], 0)
+            readers = self.enterContext(subprocess.Popen(
+                [*bench, "--read-ratio", "1", "--connections", "2", "--pipeline", "16",
+                 "--duration", f"{3 * PATIENCE}s"], stdout=subprocess.DEVNULL))
+            self.addCleanup(readers.kill)
+            peer = cluster.peers[0]
+            wait_until(lambda: peer.metric("coterie_reads_grouped_total") > 0, "gets are grouped")
+            self.assertEqual(cluster.admin("compact")[0], 0)
+            wait_until(lambda: peer.metric("coterie_store_rests_total") > 0, "the merge rests")
+            wait_until(lambda: peer.metric("coterie_store_key_index_bytes") > 5 * KEYS,
+                       "the new files have indexes")
 
 
 class Damage(unittest.TestCase):

@@ -63,6 +63,7 @@ struct Counters {
   std::uint64_t mismatches = 0;  ///< reads for which the owners' answers differed
   std::uint64_t repairs = 0;     ///< records that read repair sent to outdated owners
   std::uint64_t hedges = 0;
+  std::uint64_t grouped = 0;  ///< gets that shared a packet with an earlier one; see PeerLoad
   std::uint64_t widened = 0;  ///< how often a read needed more than R owners to meet its floors
   std::uint64_t spread = 0;   ///< recent records that the gets of sessions sent to another owner
   std::uint64_t bad_answers = 0;  ///< records from other nodes that could not be decoded
@@ -109,11 +110,11 @@ struct Parts {
   SpreadVersions spread = {};
 
   [[nodiscard]] bool is_full() const { return held_bytes >= options.held_bytes; }
-  /// These return the peers' load for planning a get or a scan. Scans never follow gets.
+  /// These return the peers' load for planning a get or a scan. Scans join no group.
   [[nodiscard]] const PeerLoad& load_for_get() {
     // Under pressure only overdue reads are hedged, so more gets would wait for a stalled peer.
-    const bool follows = options.turn_began && !under_pressure;
-    load.set_turn(follows ? std::optional(options.turn_began()) : std::nullopt);
+    const bool groups = options.turn_began && !under_pressure;
+    load.set_turn(groups ? std::optional(options.turn_began()) : std::nullopt);
     return load;
   }
   [[nodiscard]] const PeerLoad& load_for_scan() {

@@ -14,7 +14,7 @@ namespace coterie::coordinator {
 
 /// Counts the unanswered requests to each peer, and tells which peer a read should ask. The first
 /// get in a turn of the event loop goes to the peer with the fewest unanswered requests. The next
-/// gets *follow* it, because they then share its packet.
+/// gets of that turn go to the same peer, so that this *group* shares a packet.
 class PeerLoad {
  public:
   void sent(NodeId peer) { ++peers_[peer].outstanding; }
@@ -27,28 +27,29 @@ class PeerLoad {
     return peers_.get(peer).outstanding;
   }
 
-  /// Call this before a read is planned. `began` identifies the turn. With nullopt, the read
-  /// follows no other one.
+  /// Call this before a read is planned. `began` identifies the turn. With nullopt, the read joins
+  /// no group.
   void set_turn(std::optional<Instant> began) { turn_ = began; }
-  /// Notes that the turn's packet to this peer has a get; call sent() too. Returns true for every
-  /// second get that follows, because an even split would have sent it to another peer.
-  [[nodiscard]] bool sent_get(NodeId peer) {
-    if (!turn_) return false;
+  /// Adds a get to the turn's group for this peer; call sent() too. Returns the size of the group,
+  /// or 0 if the get is in none.
+  std::uint32_t add_to_group(NodeId peer) {
+    if (peer != last_grouped_) last_grouped_ = {};
+    if (!turn_) return 0;
     Peer& known = peers_[peer];
     known.gets = known.turn == turn_ ? known.gets + 1 : 1;
     known.turn = *turn_;
-    if (known.gets > 1) last_followed_ = peer;
-    return known.gets % 2 == 0 && known.gets <= limits::following_gets;
+    if (known.gets > 1) last_grouped_ = peer;
+    return known.gets <= limits::grouped_gets ? known.gets : 0;
   }
   /// A read should ask the peer with the lowest cost.
   [[nodiscard]] std::uint32_t read_cost(NodeId peer) const {
     const Peer known = peers_.get(peer);
-    if (known.turn == turn_ && known.gets < limits::following_gets) {
+    if (known.turn == turn_ && known.gets < limits::grouped_gets) {
       return 2 * (known.outstanding - std::min(known.outstanding, known.gets));
     }
     // Peers with equal loads take turns, so that bursts of gets spread evenly.
-    const std::uint32_t tie_break = peer == last_followed_ ? 1 : 0;
-    return 2 * (known.outstanding + limits::following_backlog + 1) + tie_break;
+    const std::uint32_t tie_break = turn_ && peer == last_grouped_ ? 1 : 0;
+    return 2 * (known.outstanding + limits::grouping_backlog + 1) + tie_break;
   }
 
  private:
@@ -60,7 +61,7 @@ class PeerLoad {
 
   IdMap<NodeId, Peer> peers_;
   std::optional<Instant> turn_;
-  NodeId last_followed_;
+  NodeId last_grouped_;  // the peer of the last group, until another peer receives a get
 };
 
 }  // namespace coterie::coordinator

@@ -61,7 +61,7 @@ struct GetState : AskedGet, ReadAttempt {
   /// has been answered.
   Places maybe_bare = 0;
   std::array<Answer, places_most> answers{};
-  /// The get may hedge once without the budget, because it followed others to its peer.
+  /// The get may hedge once without the budget, because only its group led it to its peer.
   bool has_free_hedge = false;
   bool has_full = false;  ///< an owner has sent its record, or said that there is none
 

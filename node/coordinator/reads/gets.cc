@@ -199,7 +199,22 @@ void Gets::ask(Operation& get, std::uint8_t owner, bool is_full, const Now& now)
     return get.drop(owner, {.code = ErrorCode::closed, .message = "an owner cannot be reached"});
   }
   get.count(parts_, owner);
-  if (is_planned && parts_.load.sent_get(target.node)) get.has_free_hedge = true;
+  if (is_planned) join_group(get, owner);
+}
+
+/// An even split would have sent every second get of a group to another owner, if there is an
+/// equally near one. Such a get may ask that owner later without the budget for hedges.
+void Gets::join_group(Operation& get, std::uint8_t owner) {
+  const std::uint32_t size = parts_.load.add_to_group(get.owners.nodes[owner]);
+  get.has_free_hedge = false;
+  if (size < 2) return;
+  ++parts_.counters.grouped;
+  if (size % 2 != 0) return;
+  const Places near = get.owners.groups.reading_sites().near();
+  const Places alike = (near & only(owner)) != 0 ? near : ~near;
+  get.has_free_hedge =
+      get.first_among(alike & get.owners.without_fallbacks() & get.reads.in(Read::idle))
+          .has_value();
 }
 
 void Gets::read_local(Operation& get) {

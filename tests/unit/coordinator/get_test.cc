@@ -317,11 +317,12 @@ TEST_CASE("later turns avoid a peer whose reads are open") {
   }
 }
 
-TEST_CASE("a stalled peer holds up no more reads than if they had been split evenly") {
-  const auto held_up = [](std::size_t reads, bool follow) {
+TEST_CASE(
+    "after the hedges, a stalled peer holds no more reads than if they had been split evenly") {
+  const auto held_up = [](std::size_t reads, bool groups) {
     InTurns world;
-    if (!follow) world.cluster.nodes[0]->set_options({});
-    CHECK(world.read(reads)[1] == (follow ? reads : reads / 2));
+    if (!groups) world.cluster.nodes[0]->set_options({});
+    CHECK(world.read(reads)[1] == (groups ? reads : reads / 2));
     world.deliver_except_to(1);
     world.cluster.pass(coordinator::LatencyTracker::unknown + 2ms);
     world.deliver_except_to(1);
@@ -330,6 +331,15 @@ TEST_CASE("a stalled peer holds up no more reads than if they had been split eve
   for (const std::size_t reads : {2U, 20U, 50U, 64U}) {
     CHECK(held_up(reads, true) <= held_up(reads, false));
   }
+}
+
+TEST_CASE("grouped reads get no hedges outside the budget into another site") {
+  InTurns world;
+  world.cluster.groups.old_sites = {.owners = {0b011, 0b100}, .count = 2};
+  REQUIRE(world.read(60)[1] == 60);
+  world.cluster.pass(coordinator::LatencyTracker::unknown + 2ms);
+  world.deliver_except_to(1);
+  CHECK(world.cluster.nodes[0]->coordinator().operations() >= 45);
 }
 
 TEST_CASE("a slow first record does not hold up a read whose digests are there") {

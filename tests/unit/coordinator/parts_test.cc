@@ -199,14 +199,14 @@ TEST_CASE("hedges are a twentieth of the reads, a few at once") {
   CHECK(hedges == 10);
 }
 
-TEST_CASE("reads do not follow another one to a peer that is far behind") {
+TEST_CASE("reads do not join the group of a peer that is far behind") {
   PeerLoad load;
   const NodeId slow{.high = 1, .low = 1};
   const NodeId quick{.high = 0, .low = 2};
   load.set_turn(Instant());
   load.sent(slow);
-  CHECK_FALSE(load.sent_get(slow));
-  for (std::uint32_t i = 0; i < limits::following_backlog; ++i) load.sent(slow);
+  CHECK(load.add_to_group(slow) == 1);
+  for (std::uint32_t i = 0; i < limits::grouping_backlog; ++i) load.sent(slow);
   CHECK(load.read_cost(slow) < load.read_cost(quick));
   load.set_turn(std::nullopt);
   CHECK(load.read_cost(slow) > load.read_cost(quick));
@@ -214,6 +214,20 @@ TEST_CASE("reads do not follow another one to a peer that is far behind") {
   load.sent(slow);
   load.sent(slow);
   CHECK(load.read_cost(slow) > load.read_cost(quick));
+}
+
+TEST_CASE("after a group, only the next get avoids its peer") {
+  PeerLoad load;
+  const NodeId first{.high = 1, .low = 1};
+  const NodeId second{.high = 0, .low = 2};
+  load.set_turn(Instant());
+  load.add_to_group(first);
+  load.add_to_group(first);
+  load.set_turn(Instant() + 1ms);
+  CHECK(load.read_cost(first) > load.read_cost(second));
+  load.add_to_group(second);
+  load.set_turn(Instant() + 2ms);
+  CHECK(load.read_cost(first) == load.read_cost(second));
 }
 
 TEST_CASE("outstanding requests are counted a peer") {

@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -89,6 +90,16 @@ TEST_CASE("a checkpoint or compaction for which somebody waits rests only briefl
     CHECK(rest == limits::checkpoint_rest * limits::awaited_slack);
 }
 
+TEST_CASE("the checkpoint for a snapshot rests only briefly") {
+  Paced rig;
+  rig.write(overlay_records / 2);
+  const auto snapshot = *rig.store->snapshot();
+  REQUIRE_FALSE(*snapshot->prepare());
+  rig.store->allow_rest();
+  rig.settle();
+  CHECK(rig.rests == std::vector<Duration>{Duration(limits::checkpoint_rest) / 4});
+}
+
 TEST_CASE("after writers have waited, a whole checkpoint passes without a rest") {
   Paced rig;
   rig.write(overlay_records);
@@ -168,6 +179,35 @@ TEST_CASE("merges rest, unless runs pile up") {
     add_runs(limits::calm_runs);
     CHECK(rests.empty());
   }
+}
+
+TEST_CASE("nothing rests between a read that meets damage and the salvage") {
+  ForgetfulDisk disk;
+  PlainFiles files(disk);
+  runs::TableWorld world(disk, files);
+  world.options.merges = {};
+  world.options.sleep = [](Duration) {};
+  world.open();
+  runs::Changes changes;
+  while (changes.size() < 300)
+    changes[{Space::records, runs::spread_key(changes.size())}] = Bytes(900, 'v');
+  world.commit(changes);
+  const auto path = world.table->version()->runs(Space::records)[0].pieces[0].file->path();
+  world.table.reset();
+  auto contents = disk.contents();
+  Bytes& file = contents.at(path);
+  file[file.find(Bytes(900, 'v')) - 2] ^= 1;  // the checksum of the first entry
+  disk.set_contents(contents);
+  world.open();
+  REQUIRE(std::ranges::any_of(world.model, [&](const auto& entry) {
+    return !world.table->get(Space::records, entry.first.second);
+  }));
+  world.table->allow_rest(1);
+  REQUIRE(*world.table->step());
+  CHECK(world.table->rests() == 0);
+  world.table->allow_rest(1);
+  while (*world.table->compact_step() < 1 && world.table->rests() == 0) world.table->end_read();
+  CHECK(world.table->rests() == 1);
 }
 
 TEST_CASE("merges hurry as dead bytes pass a third of the table, or near a quarter of the room") {
