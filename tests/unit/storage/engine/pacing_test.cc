@@ -203,10 +203,11 @@ TEST_CASE("nothing rests between a read that meets damage and the salvage") {
     return !world.table->get(Space::records, entry.first.second);
   }));
   world.table->allow_rest(1);
-  REQUIRE(*world.table->step());
+  world.commit(changes);
   CHECK(world.table->rests() == 0);
+  REQUIRE(*world.table->step());
   world.table->allow_rest(1);
-  while (*world.table->compact_step() < 1 && world.table->rests() == 0) world.table->end_read();
+  world.commit(changes);
   CHECK(world.table->rests() == 1);
 }
 
