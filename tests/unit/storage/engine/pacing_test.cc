@@ -188,10 +188,15 @@ TEST_CASE("nothing rests between a read that meets damage and the salvage") {
   world.options.merges = {};
   world.options.sleep = [](Duration) {};
   world.open();
-  runs::Changes changes;
-  while (changes.size() < 300)
-    changes[{Space::records, runs::spread_key(changes.size())}] = Bytes(900, 'v');
-  world.commit(changes);
+  std::uint64_t next = 0;
+  const auto add_run = [&] {
+    runs::Changes changes;
+    while (changes.size() < 300)
+      changes[{Space::records, runs::spread_key(next++)}] = Bytes(900, 'v');
+    world.table->allow_rest(1);
+    world.commit(changes);
+  };
+  add_run();
   const auto path = world.table->version()->runs(Space::records)[0].pieces[0].file->path();
   world.table.reset();
   auto contents = disk.contents();
@@ -202,12 +207,10 @@ TEST_CASE("nothing rests between a read that meets damage and the salvage") {
   REQUIRE(std::ranges::any_of(world.model, [&](const auto& entry) {
     return !world.table->get(Space::records, entry.first.second);
   }));
-  world.table->allow_rest(1);
-  world.commit(changes);
+  add_run();
   CHECK(world.table->rests() == 0);
   REQUIRE(*world.table->step());
-  world.table->allow_rest(1);
-  world.commit(changes);
+  add_run();
   CHECK(world.table->rests() == 1);
 }
 
