@@ -206,8 +206,9 @@ Result<bool> RunTable::step() {
   for (auto& [space, from, to] : ranges) merges_.clear_range(space, std::move(from), std::move(to));
   const std::uint64_t before = folder_.version_number();
   const auto has_dropped = folder_.drop_converted_file();
-  auto has_worked = merges_.step();
+  // The step begins with the salvage. Damage that a read meets later counts for the next step.
   has_met_damage_ = false;
+  auto has_worked = merges_.step();
   if (!has_worked.value_or(true)) has_worked = has_dropped;
   if (folder_.version_number() != before || has_dropped.value_or(false) || !merges_.lasting())
     measure();

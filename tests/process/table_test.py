@@ -42,7 +42,7 @@ class TableCluster(Cluster):
 
 
 class BesideClients(unittest.TestCase):
-    def test_gets_share_packets_and_a_merge_rests_and_indexes_its_keys(self):
+    def test_gets_share_packets_and_a_compaction_rests_and_indexes_its_keys(self):
         with TableCluster(shards=1) as cluster:
             cluster.start()
             bench = [os.path.join(BUILD, "coterie-bench"), *cluster.seeds(), "--records", str(KEYS),
@@ -52,12 +52,13 @@ class BesideClients(unittest.TestCase):
                 [*bench, "--read-ratio", "1", "--connections", "2", "--pipeline", "16",
                  "--duration", f"{3 * PATIENCE}s"], stdout=subprocess.DEVNULL))
             self.addCleanup(readers.kill)
-            peer = cluster.peers[0]
-            wait_until(lambda: peer.metric("coterie_reads_grouped_total") > 0, "gets are grouped")
+
+            def wait_above(least, name):
+                wait_until(lambda: (cluster.peers[0].metric(name) or 0) > least, f"{name} grows")
+            wait_above(0, "coterie_reads_grouped_total")
             self.assertEqual(cluster.admin("compact")[0], 0)
-            wait_until(lambda: peer.metric("coterie_store_rests_total") > 0, "the merge rests")
-            wait_until(lambda: peer.metric("coterie_store_key_index_bytes") > 5 * KEYS,
-                       "the new files have indexes")
+            wait_above(0, "coterie_store_rests_total")
+            wait_above(5 * KEYS, "coterie_store_key_index_bytes")
 
 
 class Damage(unittest.TestCase):

@@ -33,12 +33,13 @@ class PeerLoad {
   /// Adds a get to the turn's group for this peer; call sent() too. Returns the size of the group,
   /// or 0 if the get is in none.
   std::uint32_t add_to_group(NodeId peer) {
-    if (peer != last_grouped_) last_grouped_ = {};
+    if (peer != leader_ && lead_ > 0) --lead_;
     if (!turn_) return 0;
     Peer& known = peers_[peer];
     known.gets = known.turn == turn_ ? known.gets + 1 : 1;
     known.turn = *turn_;
-    if (known.gets > 1) last_grouped_ = peer;
+    if (known.gets > 1 && lead_ == 0) leader_ = peer;
+    if (known.gets > 1 && peer == leader_ && lead_ < limits::grouped_gets) ++lead_;
     return known.gets <= limits::grouped_gets ? known.gets : 0;
   }
   /// A read should ask the peer with the lowest cost.
@@ -47,8 +48,8 @@ class PeerLoad {
     if (known.turn == turn_ && known.gets < limits::grouped_gets) {
       return 2 * (known.outstanding - std::min(known.outstanding, known.gets));
     }
-    // Peers with equal loads take turns, so that bursts of gets spread evenly.
-    const std::uint32_t tie_break = turn_ && peer == last_grouped_ ? 1 : 0;
+    // Among peers with equal loads, the others catch up first. So bursts of gets spread evenly.
+    const std::uint32_t tie_break = turn_ && lead_ > 0 && peer == leader_ ? 1 : 0;
     return 2 * (known.outstanding + limits::grouping_backlog + 1) + tie_break;
   }
 
@@ -61,7 +62,8 @@ class PeerLoad {
 
   IdMap<NodeId, Peer> peers_;
   std::optional<Instant> turn_;
-  NodeId last_grouped_;  // the peer of the last group, until another peer receives a get
+  NodeId leader_;  // its groups have given it `lead_` more gets than the other peers received
+  std::uint32_t lead_ = 0;
 };
 
 }  // namespace coterie::coordinator

@@ -53,7 +53,7 @@ void GetState::reset() {
   maybe_bare = 0;
   // The last get used only the first `owners.total` entries, so the rest need no reset.
   std::fill_n(answers.begin(), owners.total, Answer{});
-  has_free_hedge = false;
+  asked_for_group = 0;
   has_full = false;
 }
 

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 
 #include "node/coordinator/common/place_states.h"
 #include "node/coordinator/reads/read_plan.h"
@@ -61,8 +62,8 @@ struct GetState : AskedGet, ReadAttempt {
   /// has been answered.
   Places maybe_bare = 0;
   std::array<Answer, places_most> answers{};
-  /// The get may hedge once without the budget, because only its group led it to its peer.
-  bool has_free_hedge = false;
+  /// The owners that an even split of the gets would not have asked; see PeerLoad.
+  Places asked_for_group = 0;
   bool has_full = false;  ///< an owner has sent its record, or said that there is none
 
   void reset();
@@ -81,6 +82,10 @@ struct GetState : AskedGet, ReadAttempt {
   /// Returns the nodes that have answered or may still answer.
   [[nodiscard]] Places hoped_for() const {
     return ~(reads.in(Read::idle) | reads.in(Read::failed));
+  }
+  /// Returns the best node that has not been asked yet, if there is one.
+  [[nodiscard]] std::optional<std::uint8_t> next_to_ask() const {
+    return first_among(worth_asking(settled(), hoped_for()) & reads.in(Read::idle));
   }
   /// Returns the settled nodes whose record is not the result.
   [[nodiscard]] Places differing() const;

@@ -171,8 +171,7 @@ void Gets::fetch(Operation& get, std::uint8_t owner, const Now& now) {
 
 /// Asks the best owner that has not been asked yet. Returns false if there is none.
 bool Gets::ask_next(Operation& get, const Now& now) {
-  const Places useful = get.worth_asking(get.settled(), get.hoped_for());
-  const auto owner = get.first_among(useful & get.reads.in(Read::idle));
+  const auto owner = get.next_to_ask();
   if (owner) ask_first(get, *owner, now);
   return owner.has_value();
 }
@@ -202,19 +201,25 @@ void Gets::ask(Operation& get, std::uint8_t owner, bool is_full, const Now& now)
   if (is_planned) join_group(get, owner);
 }
 
-/// An even split would have sent every second get of a group to another owner, if there is an
-/// equally near one. Such a get may ask that owner later without the budget for hedges.
 void Gets::join_group(Operation& get, std::uint8_t owner) {
   const std::uint32_t size = parts_.load.add_to_group(get.owners.nodes[owner]);
-  get.has_free_hedge = false;
   if (size < 2) return;
   ++parts_.counters.grouped;
-  if (size % 2 != 0) return;
+  if (size % 2 == 0) get.asked_for_group |= only(owner);
+}
+
+/// An even split would have sent every second get of a group to another owner, if that one is
+/// healthy and equally near. Such a get may hedge there once without the budget.
+bool Gets::take_free_hedge(Operation& get) {
+  const Places late = std::exchange(get.asked_for_group, 0) & get.counted;
+  if (late == 0 || get.repair.has_begun()) return false;
+  const auto next = get.next_to_ask();
+  if (!next || get.owners.is_fallback(*next)) return false;
   const Places near = get.owners.groups.reading_sites().near();
-  const Places alike = (near & only(owner)) != 0 ? near : ~near;
-  get.has_free_hedge =
-      get.first_among(alike & get.owners.without_fallbacks() & get.reads.in(Read::idle))
-          .has_value();
+  if ((near & only(*next)) == 0 && (late & ~near) == 0) return false;
+  const Placement placement = parts_.outbox.placement(get.partition, get.is_sloppy, false);
+  return placement.configuration == get.configuration &&
+         placement.owners[*next].reach == Reach::good;
 }
 
 void Gets::read_local(Operation& get) {
@@ -357,7 +362,7 @@ void Gets::on_hedge(const TagParts& timer, const Now& now) {
   const std::uint64_t id = timer.operation;
   Operation* get = operations_.find(id);
   if (get == nullptr) return;
-  if (parts_.may_hedge(timer, now.time, std::exchange(get->has_free_hedge, false))) {
+  if (parts_.may_hedge(timer, now.time, take_free_hedge(*get))) {
     get->repair.end_late_spread(now.time);
     get->is_hedged = true;
     get->note_silence(now.time);

@@ -88,6 +88,7 @@ class Gets {
   void ask_first(Operation& get, std::uint8_t owner, const Now& now);
   void ask(Operation& get, std::uint8_t owner, bool is_full, const Now& now);
   void join_group(Operation& get, std::uint8_t owner);
+  [[nodiscard]] bool take_free_hedge(Operation& get);
   void read_local(Operation& get);
   void take_record(Operation& get, std::uint8_t owner, const wire::ReplicaReadReply& reply);
   void answer(Operation& get, const Now& now);

@@ -308,6 +308,20 @@ TEST_CASE("bursts of reads alternate between idle peers") {
   }
 }
 
+TEST_CASE("bursts of reads spread evenly when small turns lie between them") {
+  for (const std::size_t small : {1U, 2U, 5U}) {
+    InTurns world;
+    std::size_t of_first = 0;
+    for (std::size_t turn = 0; turn < 40; ++turn) {
+      of_first += world.read(turn % 2 == 0 ? 60 : small)[1];
+      world.cluster.deliver_all();
+    }
+    const std::size_t half = 10 * (60 + small);
+    CHECK(of_first >= half - 64);
+    CHECK(of_first <= half + 64);
+  }
+}
+
 TEST_CASE("later turns avoid a peer whose reads are open") {
   InTurns world;
   REQUIRE(world.read(5)[1] == 5);
@@ -336,6 +350,15 @@ TEST_CASE(
 TEST_CASE("grouped reads get no hedges outside the budget into another site") {
   InTurns world;
   world.cluster.groups.old_sites = {.owners = {0b011, 0b100}, .count = 2};
+  REQUIRE(world.read(60)[1] == 60);
+  world.cluster.pass(coordinator::LatencyTracker::unknown + 2ms);
+  world.deliver_except_to(1);
+  CHECK(world.cluster.nodes[0]->coordinator().operations() >= 45);
+}
+
+TEST_CASE("grouped reads get no hedges outside the budget to an owner that is not healthy") {
+  InTurns world;
+  world.cluster.owners[2].reach = coordinator::Reach::doubtful;
   REQUIRE(world.read(60)[1] == 60);
   world.cluster.pass(coordinator::LatencyTracker::unknown + 2ms);
   world.deliver_except_to(1);

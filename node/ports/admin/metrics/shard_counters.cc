@@ -70,7 +70,7 @@ constexpr ShardCounter counter_rows[] = {
     row("hedges_total", "Reads sent to a further owner because the first one was slow.",
         [](const S& s) { return s.coordinator.hedges; }),
     row("reads_grouped_total",
-        "Reads that were sent to an owner in the same packet as another read.",
+        "Read requests that joined an earlier one to the same owner, to share its packet.",
         [](const S& s) { return s.coordinator.grouped; }),
     row("session_widenings_total",
         "Times that a read asked beyond its R, to meet its session or its context.",
