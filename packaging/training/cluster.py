@@ -109,7 +109,7 @@ class Cluster:
         """Makes each node write a checkpoint and merge its runs. Later reads reach the files."""
         self.admin("compact")
         for peer, count in zip(self.peers, self.checkpoints, strict=True):
-            expect(peer.metric(CHECKPOINTS) != count, True,
+            expect((peer.metric(CHECKPOINTS) or 0) > (count or 0), True,
                    f"{peer.name} has made a checkpoint in this round")
 
     def join(self) -> None:
