@@ -330,7 +330,7 @@ class SideBySide(unittest.TestCase):
     def test_costs_can_compare_only_the_reads_of_one_port(self):
         rows = self.rows("costs", "--duration", "0.2", "--records", "1000", "--parts", "builds",
                          "--ports", "native", "--only-reads", "--cold", "--value-size", "5000")
-        self.assertGreater(float(rows["native get, 1 in progress, rate"][0]), 0)
+        self.assertGreater(float(rows["native get, 1 in progress: requests a second"][0]), 0)
         self.assertEqual([title for title in rows if title.endswith("progress") or "new" in title],
                          ["a new key at the native port", "native get, 1 in progress",
                           "native get, 16 in progress"])
