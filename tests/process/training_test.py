@@ -32,6 +32,7 @@ class Training(unittest.TestCase):
     def test_only_a_timeout_has_the_exit_code_for_another_try(self):
         tools = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         for message, wanted in (("no answer within the deadline", 75), ("the deadline passed", 75),
+                                ("too few owners have answered in time", 75),
                                 ("unknown option --deadline", 1)):
             (tools / "cluster-admin").write_text(f"#!/bin/sh\necho {message} >&2\nexit 1\n")
             (tools / "cluster-admin").chmod(0o755)
