@@ -48,7 +48,8 @@ class PeerLoad {
     if (known.turn == turn_ && known.gets < limits::grouped_gets) {
       return 2 * (known.outstanding - std::min(known.outstanding, known.gets));
     }
-    // Among peers with equal loads, the others catch up first. So bursts of gets spread evenly.
+    // Among peers with equal loads, the others catch up first. So bursts spread evenly, if each get
+    // asks one peer.
     const std::uint32_t tie_break = turn_ && lead_ > 0 && peer == leader_ ? 1 : 0;
     return 2 * (known.outstanding + limits::grouping_backlog + 1) + tie_break;
   }
@@ -62,7 +63,8 @@ class PeerLoad {
 
   IdMap<NodeId, Peer> peers_;
   std::optional<Instant> turn_;
-  NodeId leader_;  // its groups have given it `lead_` more gets than the other peers received
+  NodeId leader_;
+  // The gets that joined a group of `leader_`, minus later gets to other peers. At most one group.
   std::uint32_t lead_ = 0;
 };
 

@@ -216,17 +216,18 @@ TEST_CASE("reads do not join the group of a peer that is far behind") {
   CHECK(load.read_cost(slow) > load.read_cost(quick));
 }
 
-TEST_CASE("after a group, only the next get avoids its peer") {
+TEST_CASE("after a group, gets avoid its peer until the others have caught up") {
   PeerLoad load;
   const NodeId first{.high = 1, .low = 1};
   const NodeId second{.high = 0, .low = 2};
   load.set_turn(Instant());
-  load.add_to_group(first);
-  load.add_to_group(first);
-  load.set_turn(Instant() + 1ms);
-  CHECK(load.read_cost(first) > load.read_cost(second));
-  load.add_to_group(second);
-  load.set_turn(Instant() + 2ms);
+  for (int get = 0; get < 4; ++get) load.add_to_group(first);
+  for (int turn = 1; turn < 4; ++turn) {
+    load.set_turn(Instant() + turn * 1ms);
+    CHECK(load.read_cost(first) > load.read_cost(second));
+    load.add_to_group(second);
+  }
+  load.set_turn(Instant() + 4ms);
   CHECK(load.read_cost(first) == load.read_cost(second));
 }
 

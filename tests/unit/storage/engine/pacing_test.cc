@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "storage/runs/run_limits.h"
@@ -185,18 +186,25 @@ TEST_CASE("nothing rests between a read that meets damage and the salvage") {
   ForgetfulDisk disk;
   PlainFiles files(disk);
   runs::TableWorld world(disk, files);
+  const auto meet_damage = [&] {
+    REQUIRE(std::ranges::any_of(world.model, [&](const auto& entry) {
+      return !world.table->get(Space::records, entry.first.second);
+    }));
+  };
+  bool reads_in_rest = false;
   world.options.merges = {};
-  world.options.sleep = [](Duration) {};
+  world.options.sleep = [&](Duration) {
+    if (std::exchange(reads_in_rest, false)) meet_damage();
+  };
   world.open();
   std::uint64_t next = 0;
-  const auto add_run = [&] {
+  const auto add_run = [&](Space space) {
     runs::Changes changes;
-    while (changes.size() < 300)
-      changes[{Space::records, runs::spread_key(next++)}] = Bytes(900, 'v');
+    while (changes.size() < 300) changes[{space, runs::spread_key(next++)}] = Bytes(900, 'v');
     world.table->allow_rest(1);
     world.commit(changes);
   };
-  add_run();
+  add_run(Space::records);
   const auto path = world.table->version()->runs(Space::records)[0].pieces[0].file->path();
   world.table.reset();
   auto contents = disk.contents();
@@ -204,14 +212,22 @@ TEST_CASE("nothing rests between a read that meets damage and the salvage") {
   file[file.find(Bytes(900, 'v')) - 2] ^= 1;  // the checksum of the first entry
   disk.set_contents(contents);
   world.open();
-  REQUIRE(std::ranges::any_of(world.model, [&](const auto& entry) {
-    return !world.table->get(Space::records, entry.first.second);
-  }));
-  add_run();
-  CHECK(world.table->rests() == 0);
+  SUBCASE("between two steps") {
+    meet_damage();
+  }
+  SUBCASE("during a merge of other files") {
+    for (std::size_t run = 0; run < limits::runs_a_merge; ++run) add_run(Space::hints);
+    reads_in_rest = true;
+    world.table->allow_rest(1);
+    REQUIRE(*world.table->step());
+    REQUIRE_FALSE(reads_in_rest);
+  }
+  const std::uint64_t before = world.table->rests();
+  add_run(Space::records);
+  CHECK(world.table->rests() == before);
   REQUIRE(*world.table->step());
-  add_run();
-  CHECK(world.table->rests() == 1);
+  add_run(Space::records);
+  CHECK(world.table->rests() == before + 1);
 }
 
 TEST_CASE("merges hurry as dead bytes pass a third of the table, or near a quarter of the room") {
