@@ -43,6 +43,9 @@ class DiskTrials final : public DiskActivity {
       probes_.read_all(true);
     }
     watch_.stop();
+    // A trial may end with a restart. Clients must notice that before the last reads use their
+    // connections.
+    scene_.run_for(StatusWatch::promised);
   }
 
  private:

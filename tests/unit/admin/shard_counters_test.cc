@@ -52,6 +52,7 @@ void fill_shard(ShardStatus& s, Numbers& numbers) {
   numbers.set(store.records, store.overlay_bytes, store.overlay_records, store.log_bytes,
               store.map_bytes, store.checkpoints, store.syncs, store.fetches, store.file_bytes,
               store.reclaimable_bytes, store.value_bytes, store.dead_value_bytes, store.runs);
+  numbers.set(store.key_index_bytes, store.rests);
   auto& handoff = s.handoff;
   handoff.targets = {{.kind = transfer::HintKind::strict}, {.kind = transfer::HintKind::record}};
   numbers.set(handoff.targets[0].hints, handoff.targets[1].hints, handoff.replayed,
