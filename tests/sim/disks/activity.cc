@@ -43,9 +43,9 @@ class DiskTrials final : public DiskActivity {
       probes_.read_all(true);
     }
     watch_.stop();
-    // A trial may end with a restart. Clients must notice that before the last reads use their
-    // connections.
-    scene_.run_for(StatusWatch::promised);
+    // A trial may end with a restart, which the network reports to clients up to 2 s later. The
+    // last reads must not use a connection to the old process.
+    scene_.run_for(3s);
   }
 
  private:
