@@ -48,8 +48,8 @@ class PeerLoad {
     if (known.turn == turn_ && known.gets < limits::grouped_gets) {
       return 2 * (known.outstanding - std::min(known.outstanding, known.gets));
     }
-    // Among peers with equal loads, the others catch up first. So bursts spread evenly, if each get
-    // asks one peer.
+    // If loads are equal, avoid the peer that has lately received more gets than the others. This
+    // spreads bursts evenly, as long as each get asks only one peer.
     const std::uint32_t tie_break = turn_ && lead_ > 0 && peer == leader_ ? 1 : 0;
     return 2 * (known.outstanding + limits::grouping_backlog + 1) + tie_break;
   }
@@ -63,8 +63,9 @@ class PeerLoad {
 
   IdMap<NodeId, Peer> peers_;
   std::optional<Instant> turn_;
-  NodeId leader_;
-  // The gets that joined a group of `leader_`, minus later gets to other peers. At most one group.
+  NodeId leader_;  // the peer that has lately received more gets than the others
+  // Rises with each get that joins a group for `leader_`, up to limits::grouped_gets. Falls with
+  // each get to another peer.
   std::uint32_t lead_ = 0;
 };
 

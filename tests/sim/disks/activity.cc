@@ -43,8 +43,8 @@ class DiskTrials final : public DiskActivity {
       probes_.read_all(true);
     }
     watch_.stop();
-    // A trial may end with a restart, which the network reports to clients up to 2 s later. The
-    // last reads must not use a connection to the old process.
+    // A trial may end by restarting a node. Clients need up to 2 s to notice that their connections
+    // to it are dead. Wait for that, or the final reads could fail on such a connection.
     scene_.run_for(3s);
   }
 
