@@ -1,7 +1,7 @@
 test('unit redis port', executable('unit_redis_port',
   'server/operators_test.cc', 'server/shared_homes_test.cc', 'server/tracking_test.cc',
   'server/limits_test.cc', 'server/placement_test.cc', 'server/session_test.cc',
-  'server/announcer_test.cc', 'server/key_events_test.cc',
+  'server/announcer_test.cc', 'server/key_events_test.cc', 'server/reader_test.cc',
   implicit_include_directories: false, override_options: unit_options,
   dependencies: [unit_main, redis, storage_fakes]), suite: 'unit')
 test('unit redis', executable('unit_redis',

@@ -14,6 +14,7 @@ namespace {
 
 constexpr BytesView blanks = " \t\r\n\v\f";
 constexpr std::size_t idle_buffer_bytes = 4096;
+constexpr std::size_t later_piece_bytes = 32U << 10;
 
 std::unexpected<Bytes> protocol_error(const Bytes& what) {
   return std::unexpected("ERR Protocol error: " + what);
@@ -71,21 +72,33 @@ std::optional<Bytes> take_inline_word(BytesView& line) {
 }  // namespace
 
 void Reader::feed(BytesView bytes) {
-  if (begin_ >= waiting_bytes()) buffer_.erase(0, std::exchange(begin_, 0));
-  buffer_ += bytes;
   received_bytes_ += bytes.size();
+  if (later_.empty() && buffered_bytes() < limits::redis_window_bytes) return add_to_buffer(bytes);
+  if (later_.empty() || later_.back().size() >= later_piece_bytes) later_.emplace_back();
+  later_.back() += bytes;
+  later_bytes_ += bytes.size();
+}
+
+void Reader::add_to_buffer(BytesView bytes) {
+  if (begin_ >= buffered_bytes()) buffer_.erase(0, std::exchange(begin_, 0));
+  buffer_ += bytes;
 }
 
 std::expected<std::span<const BytesView>, Bytes> Reader::peek() {
   words_.clear();
   while (progress_.has_value() && !*progress_) {
-    if (waiting_bytes() > 0) progress_ = buffer_[begin_] == '*' ? read_array() : read_inline();
+    if (buffered_bytes() > 0) progress_ = buffer_[begin_] == '*' ? read_array() : read_inline();
     if (!progress_.has_value()) break;
-    if (!*progress_) {
+    if (*progress_) {
+      if (places_.empty()) pop();
+    } else if (later_.empty()) {
       release_memory();
       return {};
+    } else {
+      add_to_buffer(later_.front());
+      later_bytes_ -= later_.front().size();
+      later_.pop_front();
     }
-    if (places_.empty()) pop();
   }
   if (!progress_.has_value()) return std::unexpected(progress_.error());
   for (const Place& place : places_) {

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <expected>
+#include <list>
 #include <span>
 #include <utility>
 #include <vector>
@@ -29,9 +30,9 @@ class Reader {
   [[nodiscard]] std::uint64_t received_bytes() const { return received_bytes_; }
   /// Returns how many of the received bytes lie before the next command.
   [[nodiscard]] std::uint64_t position() const { return received_bytes_ - waiting_bytes(); }
-  [[nodiscard]] std::size_t waiting_bytes() const { return buffer_.size() - begin_; }
+  [[nodiscard]] std::size_t waiting_bytes() const { return buffered_bytes() + later_bytes_; }
   [[nodiscard]] std::size_t held_bytes() const {
-    return buffer_.size() + places_.size() * sizeof(Place);
+    return buffer_.size() + later_bytes_ + places_.size() * sizeof(Place);
   }
 
  private:
@@ -47,9 +48,15 @@ class Reader {
   [[nodiscard]] Progress read_array();
   [[nodiscard]] Progress read_inline();
   [[nodiscard]] BytesView unread() const { return BytesView(buffer_).substr(begin_ + read_); }
+  [[nodiscard]] std::size_t buffered_bytes() const { return buffer_.size() - begin_; }
+  void add_to_buffer(BytesView bytes);
   void release_memory();
 
   Bytes buffer_;
+  // The input that follows a full buffer, in pieces. A client may send hundreds of megabytes before
+  // it reads a reply. Growing one buffer to that size would stop the shard for each copy.
+  std::list<Bytes> later_;
+  std::size_t later_bytes_ = 0;
   std::uint64_t received_bytes_ = 0;
   std::size_t begin_ = 0;  // where the next command begins in buffer_
   std::size_t read_ = 0;   // how many bytes of the next command have been parsed
