@@ -123,7 +123,7 @@ enum class StoreState : std::uint8_t {
   stopped,
 };
 
-/// How far checkpoints have fallen behind.
+/// How far checkpoints or the log have fallen behind.
 enum class Backlog : std::uint8_t {
   none,
   slowed,         ///< the store slows writes down to the speed of checkpoints

@@ -1,5 +1,6 @@
 #include "storage/engine/checkpoint_schedule.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/limits.h"
@@ -32,13 +33,14 @@ void CheckpointSchedule::fit_to_room(std::uint64_t table_free_bytes,
       options_.overlay_bytes, std::max(least_bytes, std::min(table_free_bytes / 16, of_log)));
 }
 
-Backlog CheckpointSchedule::backlog() const {
+Backlog CheckpointSchedule::backlog(std::size_t unlogged_bytes) const {
   if (filled() >= static_cast<double>(limits::overlays_held) ||
-      data_.overlay_bytes() >= limits::overlays_held * options_.overlay_bytes ||
+      std::max(data_.overlay_bytes(), unlogged_bytes) >=
+          limits::overlays_held * options_.overlay_bytes ||
       data_.overlay_records() >= limits::overlays_held * options_.overlay_records) {
     return Backlog::replicas_wait;
   }
-  if (is_full()) return Backlog::clients_wait;
+  if (is_full() || unlogged_bytes >= options_.overlay_bytes) return Backlog::clients_wait;
   return holds_writers() ? Backlog::slowed : Backlog::none;
 }
 

@@ -57,7 +57,9 @@ class CheckpointSchedule {
   /// Returns true if fit_to_room() has made the overlay smaller.
   [[nodiscard]] bool is_short_of_room() const { return most_bytes_ < options_.overlay_bytes; }
 
-  [[nodiscard]] Backlog backlog() const;
+  /// `unlogged_bytes` is the size of the writes that wait for the log. It counts like the size of
+  /// the overlays, because writes that replace each other fill no overlay.
+  [[nodiscard]] Backlog backlog(std::size_t unlogged_bytes) const;
   /// Returns true if the store should pause its log writes so that the running checkpoint can catch
   /// up. Many short pauses are better than a full overlay, which would block writers until the
   /// checkpoint ends.

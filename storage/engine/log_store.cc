@@ -437,7 +437,7 @@ std::optional<Weight> LogStore::weight_of(BytesView key, const Stored& stored) c
 }
 
 Backlog LogStore::backlog() const {
-  return schedule_.backlog();
+  return schedule_.backlog(committer_->waiting_bytes());
 }
 
 Result<LogPosition> LogStore::clear_damage(PartitionId partition) {

@@ -82,6 +82,8 @@ class Committer {
   [[nodiscard]] const std::optional<Error>& full() const { return segments_.full(); }
   /// True while a batch waits because the disk has no room for it.
   [[nodiscard]] bool waits_for_room() const { return segments_.waits_for_room(); }
+  /// Returns the size of the batches whose write has not begun.
+  [[nodiscard]] std::size_t waiting_bytes() const { return batches_.bytes(); }
   [[nodiscard]] std::uint64_t log_bytes() const { return segments_.log_bytes(); }
   [[nodiscard]] std::uint64_t log_id() const { return writer_->log_id(); }
   [[nodiscard]] std::uint64_t syncs() const { return syncs_; }

@@ -19,6 +19,7 @@ LogPosition LogBatches::add(std::span<const Write> writes, bool has_packed) {
   if (batches_.empty() || is_full()) open();
   auto& batch = batches_.back();
   batch.has_packed = batch.has_packed || has_packed;
+  const std::size_t size_before = batch.bytes.size();
   log_format::write_append(batch.bytes, writes, [&](const Write& write, std::size_t offset) {
     if (write.value->size() < options_.large_bytes) return;
     batch.large.push_back({.position = {last_.value + 1},
@@ -37,6 +38,7 @@ LogPosition LogBatches::add(std::span<const Write> writes, bool has_packed) {
     }
     batch.partitions.push_back(partition_of_key(write.key, options_.partitions).value);
   }
+  bytes_ += batch.bytes.size() - size_before;
   batch.appends += 1;
   batch.writes += writes.size();
   last_.value += 1;
@@ -46,8 +48,14 @@ LogPosition LogBatches::add(std::span<const Write> writes, bool has_packed) {
 LogBatch LogBatches::take_oldest(LogPosition synced) {
   auto batch = std::move(batches_.front());
   batches_.pop_front();
+  bytes_ -= batch.bytes.size() - log_format::header_bytes;
   batch.synced = noted_ = synced;
   return batch;
+}
+
+void LogBatches::put_back(LogBatch batch) {
+  bytes_ += batch.bytes.size() - log_format::header_bytes;
+  batches_.push_front(std::move(batch));
 }
 
 void LogBatches::reuse(Bytes buffer) {

@@ -42,18 +42,23 @@ class LogBatches {
     return batches_.back().writes >= options_.writes ||
            batches_.back().bytes.size() >= options_.bytes;
   }
+  /// Returns the size of the appends in all batches.
+  [[nodiscard]] std::size_t bytes() const { return bytes_; }
   [[nodiscard]] const LogBatch& oldest() const { return batches_.front(); }
   /// Removes the oldest batch and returns it for writing to the log. `synced`, the position up to
   /// which the log is synced, is stored in the batch's header.
   [[nodiscard]] LogBatch take_oldest(LogPosition synced);
   /// Returns a batch to the front of the queue after writing it has failed.
-  void put_back(LogBatch batch) { batches_.push_front(std::move(batch)); }
+  void put_back(LogBatch batch);
   /// Saves the buffer of a written batch for use by a later batch. This avoids the reallocations of
   /// growing a new buffer.
   void reuse(Bytes buffer);
   /// Frees the spare buffer that was saved for a later batch.
   void free_buffer() { spare_ = {}; }
-  void clear() { batches_.clear(); }
+  void clear() {
+    batches_.clear();
+    bytes_ = 0;
+  }
 
   /// Returns the log position of the most recent append (group of writes).
   [[nodiscard]] LogPosition last() const { return last_; }
@@ -66,6 +71,7 @@ class LogBatches {
   LogPosition last_;
   LogPosition noted_;
   std::deque<LogBatch> batches_;
+  std::size_t bytes_ = 0;
   Bytes spare_;  // the buffer of a written batch, saved for the next batch
 };
 

@@ -207,6 +207,29 @@ TEST_CASE("when all is in the table the log keeps a few segments, and goes on wi
   CHECK(rig.store->status().damaged.empty());
 }
 
+TEST_CASE("writers of one hot key are told to wait while a write to the log hangs") {
+  Rig rig;
+  rig.options.overlay_bytes = 64U << 10;
+  rig.open();
+  const std::string value = noise(1, 1000);
+  std::uint64_t version = 0;
+  // The commit thread gets no turn, so the log cannot begin its next segment.
+  const auto overwrite_until = [&](Backlog backlog, std::size_t overlays) {
+    const std::size_t most_bytes = (overlays + 1) * rig.options.overlay_bytes;
+    while (rig.store->backlog() != backlog) {
+      REQUIRE(version * value.size() <= most_bytes);
+      rig.put(1, ++version, value);
+      rig.store->flush();
+    }
+  };
+  overwrite_until(Backlog::clients_wait, 1);
+  overwrite_until(Backlog::replicas_wait, limits::overlays_held);
+  CHECK(rig.store->status().overlay_records == 1);
+  rig.settle();
+  CHECK(rig.store->backlog() == Backlog::none);
+  CHECK(rig.store->written() == rig.store->last());
+}
+
 TEST_CASE("writers are told to wait while checkpoints are behind") {
   Rig rig;
   rig.open();
