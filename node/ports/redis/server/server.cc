@@ -192,10 +192,14 @@ void Server::run_session(ConnectionId id, Connection& connection) {
     input_turns_.leave(id);
     return streams_.set_reading(id, true);
   }
-  const std::size_t most_bytes = session.held_bytes() + limits::redis_window_bytes;
+  // The input does not count, because freeing it would hide the growth of the replies.
+  const auto made_bytes = [&session] {
+    return session.held_bytes() - session.input().held_bytes();
+  };
+  const std::size_t most_bytes = made_bytes() + limits::redis_window_bytes;
   Step step = Step::advanced;
   for (std::size_t steps = 0; step == Step::advanced; ++steps) {
-    if (steps == limits::redis_batch_commands || session.held_bytes() > most_bytes) {
+    if (steps == limits::redis_batch_commands || made_bytes() > most_bytes) {
       serve_later(id);
       break;
     }

@@ -102,6 +102,21 @@ TEST_CASE("commands wait while the client does not read") {
   CHECK(rig.read() == ":1\r\n");
 }
 
+TEST_CASE("one turn answers only a part of the input that has piled up") {
+  Rig rig;
+  rig.write("");
+  rig.clients[1].unread = limits::redis_window_bytes + 1;
+  for (int i = 0; i < 64; ++i) rig.write(echo_of(limits::redis_window_bytes / 4));
+  rig.clients[1].unread = 0;
+  std::size_t received = 0;
+  for (int turn = 0; turn < 8; ++turn) {
+    rig.server->on_sent(ConnectionId{1});
+    const std::size_t before = std::exchange(received, rig.clients[1].received.size());
+    CHECK(received - before <= 3 * limits::redis_window_bytes / 2);
+  }
+  CHECK(rig.read().size() > 16 * limits::redis_window_bytes);
+}
+
 TEST_CASE("a shard without memory closes the connection that holds most") {
   Rig rig;
   for (const unsigned client : {1U, 2U, 3U}) {
