@@ -366,8 +366,8 @@ class Store {
                                                         const Stored& /*stored*/) const {
     return std::nullopt;
   }
-  /// Returns how far checkpoints have fallen behind. Unlike status(), this is fast enough to be
-  /// called for every write.
+  /// Returns how far checkpoints or the log have fallen behind. Unlike status(), this is fast
+  /// enough to be called for every write.
   [[nodiscard]] virtual Backlog backlog() const = 0;
   /// Returns true if append() would refuse a new value of this size, because the disk is full.
   [[nodiscard]] virtual bool is_too_full_for(std::size_t value_bytes) const = 0;

@@ -36,8 +36,9 @@ inline constexpr std::size_t redis_batch_reply_bytes = 256U << 10;
 /// Replies to pipelined commands are buffered until they can be sent in order. While this many
 /// bytes are buffered, only the oldest unanswered command may start a request.
 inline constexpr std::size_t redis_waiting_reply_bytes = 16U << 20;
-/// The maximum number of bytes of commands that a connection reads ahead. The connection also stops
-/// executing commands while its client has more than this many bytes of unread replies.
+/// A connection reads this many bytes of commands ahead, and more only if it could not go on
+/// otherwise. It stops executing commands while its client has more than this many bytes of unread
+/// replies. One turn also ends when it has made this many bytes.
 inline constexpr std::size_t redis_window_bytes = 1U << 20;
 /// The maximum number of bytes of commands and replies that one connection may buffer.
 inline constexpr std::size_t redis_connection_bytes = 384U << 20;

@@ -28,7 +28,7 @@ inline constexpr auto background_turn = std::chrono::microseconds(250);
 /// Each step costs at least this much, whatever the clock says.
 inline constexpr auto background_step_least = std::chrono::microseconds(20);
 inline constexpr auto background_pause_most = std::chrono::milliseconds(250);
-/// While checkpoints are behind, a shard takes one step of its own work in this time.
+/// While the disk is behind, a shard takes one step of its own work in this time.
 inline constexpr auto backlog_pause = std::chrono::milliseconds(50);
 
 }  // namespace coterie::limits

@@ -16,8 +16,8 @@
 namespace coterie {
 
 /// Decides when a checkpoint of the active overlay is due, and how much writers must be slowed down
-/// because checkpoints have fallen behind. It also knows how much time the checkpoint thread has to
-/// spare.
+/// because checkpoints or the log have fallen behind. It also knows how much time the checkpoint
+/// thread has to spare.
 class CheckpointSchedule {
  public:
   struct Options {
@@ -57,8 +57,8 @@ class CheckpointSchedule {
   /// Returns true if fit_to_room() has made the overlay smaller.
   [[nodiscard]] bool is_short_of_room() const { return most_bytes_ < options_.overlay_bytes; }
 
-  /// `unlogged_bytes` is the size of the writes that wait for the log. It counts like the size of
-  /// the overlays, because writes that replace each other fill no overlay.
+  /// `unlogged_bytes` is the size of the writes that wait for the log. Overwrites of one key fill
+  /// no overlay, so these bytes need their own limit. Client writes are refused at `overlay_bytes`.
   [[nodiscard]] Backlog backlog(std::size_t unlogged_bytes) const;
   /// Returns true if the store should pause its log writes so that the running checkpoint can catch
   /// up. Many short pauses are better than a full overlay, which would block writers until the

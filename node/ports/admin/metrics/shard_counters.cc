@@ -256,7 +256,7 @@ constexpr ShardCounter counter_rows[] = {
         "Number of records that are in memory and the log, but not yet in the table.",
         [](const S& s) { return s.store.overlay_records; }),
     row("store_behind",
-        "How far checkpoints are behind: 0 not at all, 1 writes are slowed down, 2 client writes "
+        "How far the disk is behind: 0 not at all, 1 writes are slowed down, 2 client writes "
         "are refused, 3 writes from other nodes are refused, too.",
         [](const S& s) { return static_cast<std::uint64_t>(s.store.backlog); }),
     row("store_answers_waiting", "Answers that wait until the log is written or synced.",

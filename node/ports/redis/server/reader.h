@@ -53,8 +53,9 @@ class Reader {
   void release_memory();
 
   Bytes buffer_;
-  // The input that follows a full buffer, in pieces. A client may send hundreds of megabytes before
-  // it reads a reply. Growing one buffer to that size would stop the shard for each copy.
+  // Once redis_window_bytes wait in buffer_, further input goes here, in pieces. A client may send
+  // hundreds of megabytes before it reads a reply. Growing one buffer to that size would stop the
+  // shard for each copy.
   std::list<Bytes> later_;
   std::size_t later_bytes_ = 0;
   std::uint64_t received_bytes_ = 0;
