@@ -37,8 +37,8 @@ FROM ${BASE}
 # A new volume gets the mode of /data, so every user id can make its data directory there.
 RUN apt-get update -qq \
  && DEBIAN_FRONTEND=noninteractive apt-get install -qqy --no-install-recommends \
-      libcpp-httplib0.11 libcsv3 libexpat1 libhiredis0.14 libisal2 libjemalloc2 liblmdb0 \
-      liblua5.1-0 liblzf1 librdkafka1 libsimdjson14 libsodium23 libspdlog1.10 libsqlite3-0 \
+      libcpp-httplib0.11 libcsv3 libexpat1 libhiredis0.14 libicu72 libisal2 libjemalloc2 liblmdb0 \
+      liblua5.1-0 liblzf1 librdkafka1 libsodium23 libspdlog1.10 libsqlite3-0 \
       libssl3 libtomlplusplus3 libuv1 libxxhash0 lua-bitop lua-cjson \
  && apt-get clean && rm -rf /var/lib/apt/lists/* \
  && useradd --uid 10001 --user-group --no-log-init --home-dir /data coterie \

@@ -48,6 +48,14 @@ class QueryValue {
     return value;
   }
 
+  /// Returns the equal value that finds a null. In any field but the first, it also finds the
+  /// records that lack a value there.
+  [[nodiscard]] static QueryValue null() {
+    QueryValue value("");
+    value.type_ = Type::null;
+    return value;
+  }
+
   [[nodiscard]] Type type() const { return type_; }
   /// Returns the text. A number or a truth value is written as in JSON. NaN and the infinities
   /// have an empty text.
@@ -61,7 +69,7 @@ class QueryValue {
 };
 
 /// Says which records Client::find() returns. A query gives equal values for the first fields of an
-/// index. It may limit the next field by `from`, `to` and `prefix`.
+/// index. It may limit the next field by `from`, `to`, `through` and `prefix`.
 struct Query {
   std::string bucket = "default";
   std::string index{};  ///< the name of the index
@@ -73,6 +81,8 @@ struct Query {
   Bytes partition_key{};
   /// If true, the highest values come first.
   bool descending = false;
+  /// An upper bound that is included. A query has either this or `to`.
+  std::optional<QueryValue> through{};
 };
 
 }  // namespace coterie::client

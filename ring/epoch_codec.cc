@@ -42,7 +42,9 @@ constexpr std::uint16_t format_rates = 12;
 // The format version for epochs in which a bucket has an index.
 constexpr std::uint16_t format_indexes = 13;
 // The format version for epochs with rates of streams or repairs.
-constexpr std::uint16_t format = 14;
+constexpr std::uint16_t format_stream_rates = 14;
+// The format version for epochs in which an index has exact entries, and maybe types.
+constexpr std::uint16_t format = 15;
 constexpr std::size_t checksum_bytes = 8;
 constexpr std::size_t members_with_short_places = 256;
 
@@ -102,7 +104,8 @@ void write(ByteWriter& writer, const autopilot::State& state) {
 }
 
 std::uint16_t format_of(const EpochContents& contents) {
-  if (contents.rates != Rates()) return format;
+  if (has_exact_indexes(contents.buckets)) return format;
+  if (contents.rates != Rates()) return format_stream_rates;
   if (has_indexes(contents.buckets)) return format_indexes;
   if (std::ranges::any_of(contents.buckets, &Bucket::has_max_rate)) return format_rates;
   if (contents.has_large_changes) return format_large_changes;
@@ -122,6 +125,19 @@ std::uint16_t format_of(const EpochContents& contents) {
   });
   if (has_least) return format_raised;
   return contents.changes.empty() ? format_settled : format_changing;
+}
+
+void write(ByteWriter& writer, const Index& index, std::uint16_t version) {
+  writer.u64(index.id);
+  writer.sized(index.name);
+  writer.u8(std::to_underlying(index.form));
+  writer.varint(index.fields.size());
+  for (const std::string& field : index.fields) writer.sized(field);
+  if (version < format) return;
+  writer.u8(index.has_exact_entries ? 1 : 0);
+  writer.varint(index.types.size());
+  for (const FieldType type : index.types) writer.u8(std::to_underlying(type));
+  writer.sized(index.same_element);
 }
 
 void write(ByteWriter& writer, const Bucket& bucket, std::uint16_t version) {
@@ -162,13 +178,7 @@ void write(ByteWriter& writer, const Bucket& bucket, std::uint16_t version) {
   writer.varint(bucket.max_bytes_per_second);
   if (version < format_indexes) return;
   writer.varint(bucket.indexes.size());
-  for (const Index& index : bucket.indexes) {
-    writer.u64(index.id);
-    writer.sized(index.name);
-    writer.u8(std::to_underlying(index.form));
-    writer.varint(index.fields.size());
-    for (const std::string& field : index.fields) writer.sized(field);
-  }
+  for (const Index& index : bucket.indexes) write(writer, index, version);
 }
 
 /// Writes node ids in short form, as indexes in the list of members.
@@ -249,7 +259,7 @@ Bytes encode_contents(const EpochContents& contents) {
   writer.varint(contents.changes.size());
   for (const Change& change : contents.changes) write(writer, places, change);
   if (version >= format_autopilot) write(writer, contents.autopilot);
-  if (version < format) return out;
+  if (version < format_stream_rates) return out;
   writer.varint(contents.rates.stream_bytes);
   writer.varint(contents.rates.repair_bytes);
   return out;
@@ -277,7 +287,7 @@ class Decoder {
                             &Decoder::read_changes, &Decoder::read_autopilot}) {
       if (auto fine = (this->*part)(); !fine) return std::unexpected(std::move(fine.error()));
     }
-    if (format_ >= format) {
+    if (format_ >= format_stream_rates) {
       out_.rates = {.stream_bytes = reader_.varint(), .repair_bytes = reader_.varint()};
     }
     if (!reader_.finished()) return corrupt("it is truncated or too long");
@@ -456,6 +466,15 @@ class Decoder {
       if (!reader_.ok() || fields > limits::index_fields) return corrupt("a malformed index");
       if (index.form > TermForm::hashed) return newer("an index");
       while (index.fields.size() < fields) index.fields.emplace_back(reader_.sized());
+      if (format_ < format) continue;
+      index.has_exact_entries = reader_.u8() != 0;
+      const std::uint64_t types = reader_.varint();
+      if (types > fields) return corrupt("a malformed index");
+      while (index.types.size() < types) {
+        if (index.types.emplace_back(FieldType{reader_.u8()}) > FieldType::nocase)
+          return newer("an index");
+      }
+      index.same_element = reader_.sized();
     }
     return {};
   }

@@ -30,8 +30,13 @@ inline constexpr std::size_t query_ranges = std::size_t{1} << index_fields;
 inline constexpr std::size_t query_sorted_records = 10'000;
 /// Each query reads all records that have too many terms. It fails if a shard has more than these.
 inline constexpr std::size_t query_wide_records = 256;
-/// A shard skips at most this many entries of other partition keys in one reply.
+/// In one reply, a shard skips at most this many entries: those of other partition keys, of expired
+/// values, and of records that the reply has named.
 inline constexpr std::size_t query_passed_entries = 4096;
+/// A page remembers this many records that it has read, so that further entries need no get.
+inline constexpr std::size_t query_known_records = 16'384;
+/// For a rate limit, reading this many records counts as one more request.
+inline constexpr std::size_t query_records_a_request = 100;
 inline constexpr std::size_t queries_a_shard = 256;
 /// A query has at most this many gets in flight.
 inline constexpr std::size_t query_gets = 32;
@@ -48,6 +53,8 @@ inline constexpr std::size_t index_step_records = 256;
 inline constexpr std::size_t index_step_entries = 2048;
 /// A batch that erases many records erases at most this many entries. A scrub erases the others.
 inline constexpr std::size_t index_erasures_a_batch = 1U << 15;
+/// For each reason, this many of the records that an index cannot use are named.
+inline constexpr std::size_t index_examples = 3;
 /// A shard stores the counts of its indexes at this interval.
 inline constexpr auto index_save_period = std::chrono::seconds(1);
 

@@ -107,6 +107,10 @@ inline constexpr std::uint64_t write_names_feature = 34359738368;
 /// The node reads epochs of format 14, and serves RestoreBatch.
 inline constexpr std::uint64_t moving_feature = 68719476736;
 
+/// The node reads epochs of format 15. It has entries for null, and serves queries that ask for
+/// null or include their upper bound.
+inline constexpr std::uint64_t typed_indexes_feature = 137438953472;
+
 /// The features that this build supports.
 inline constexpr std::uint64_t own_features =
     accounts_feature | bucket_deletion_feature | resize_feature | linearizable_buckets_feature |
@@ -115,6 +119,7 @@ inline constexpr std::uint64_t own_features =
     write_windows_feature | slow_nodes_feature | snapshots_feature | merging_feature |
     autopilot_feature | large_changes_feature | glances_feature | file_versions_feature |
     ranges_feature | rate_limits_feature | indexes_feature | sessions_feature |
-    file_checksums_feature | hidden_checksums_feature | write_names_feature | moving_feature;
+    file_checksums_feature | hidden_checksums_feature | write_names_feature | moving_feature |
+    typed_indexes_feature;
 
 }  // namespace coterie::wire

@@ -368,6 +368,8 @@ Bytes encode_find(const FindCall& call, BucketId bucket, const wire::Envelope& e
   for (const QueryValue& value : query.equal) find.equal.push_back(wire_query_value(value));
   if (query.from) find.from = wire_query_value(*query.from);
   if (query.to) find.to = wire_query_value(*query.to);
+  if (query.through) find.to = wire_query_value(*query.through);
+  find.includes_to = query.through.has_value();
   if (query.prefix) find.prefix = wire_query_value(*query.prefix);
   return wire::encode(find, envelope);
 }
@@ -487,6 +489,12 @@ Result<void> check_features(const Call& call, const Bucket& bucket, std::uint64_
   const Call::Request& request = call.request;
   if (std::holds_alternative<FindCall>(request) && (features & wire::indexes_feature) == 0) {
     return needs_newer_nodes("answer queries");
+  }
+  if (const auto* find = std::get_if<FindCall>(&request);
+      find != nullptr && (features & wire::typed_indexes_feature) == 0) {
+    if (find->query.through) return needs_newer_nodes("include the upper bound of a query");
+    if (std::ranges::count(find->query.equal, QueryValue::null()) > 0)
+      return needs_newer_nodes("find null");
   }
   if ((features & wire::sessions_feature) == 0 && has_floors(call) && !bucket.is_linearizable())
     return lacks_sessions();

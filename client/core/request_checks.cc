@@ -7,6 +7,7 @@
 #include "base/limits.h"
 #include "base/limits/index_limits.h"
 #include "base/limits/transaction_limits.h"
+#include "base/wire/expiry.h"
 #include "base/wire/merging.h"
 
 namespace coterie::client {
@@ -36,6 +37,10 @@ Result<void> check_query_values(const Query& query) {
   }
   if (fine && query.from) fine = check_query_value("from", *query.from);
   if (fine && query.to) fine = check_query_value("to", *query.to);
+  if (fine && query.through) fine = check_query_value("through", *query.through);
+  if (query.to && query.through) {
+    return fail(ErrorCode::invalid_argument, "a query has one upper bound: `to` or `through`");
+  }
   if (fine && query.prefix) fine = check_query_value("prefix", *query.prefix);
   return fine;
 }
@@ -73,6 +78,11 @@ Result<void> validate_change(const WriteCall& call) {
   if (change->operations.empty()) {
     return fail(ErrorCode::invalid_argument, "a change needs at least one operation");
   }
+  for (const merging::Operation& operation : change->operations) {
+    if (operation.verb != merging::Verb::expire_at) continue;
+    if (auto fine = wire::check_expiry_unit(static_cast<std::uint64_t>(operation.number)); !fine)
+      return fine;
+  }
   if (call.options.replaces_in_doubt && !merging::is_repeatable(*change)) {
     return fail(ErrorCode::invalid_argument,
                 "replaces_in_doubt does not work for a change that writes a counter, a member or a "
@@ -99,6 +109,7 @@ Result<void> validate(const WriteCall& call) {
     return fail(ErrorCode::invalid_argument, "a delete must have no value");
   }
   if (auto fine = validate(call.options.r); !fine) return fine;
+  if (auto fine = wire::check_expiry_unit(write.expires_ms); !fine) return fine;
   if (auto fine = validate(write.key); !fine || !write.is_change) return fine;
   return validate_change(call);
 }

@@ -3,11 +3,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "base/error.h"
 #include "base/wire/messages_indexes.h"
-#include "node/index/json_fields.h"
+#include "node/index/field_values.h"
 #include "node/index/terms.h"
 
 namespace coterie::index {
@@ -25,7 +26,7 @@ class Conditions {
  public:
   /// Errors: invalid_argument, which names the field or the value that is wrong.
   [[nodiscard]] static Result<Conditions> of(const wire::Find& find, const Bucket& bucket,
-                                             const Index& index, JsonFields& json);
+                                             const Index& index);
 
   /// Returns the whole term with which these values first match in the query's order, or nullopt
   /// if they do not match. `entry_bytes` gets the length of the part that an entry holds.
@@ -41,15 +42,22 @@ class Conditions {
   [[nodiscard]] bool is_cut(BytesView entry_term) const {
     return entry_fields_ < fields_ || entry_term.size() == limits::index_entry_term_bytes;
   }
+  [[nodiscard]] bool asks_for_null() const;
   [[nodiscard]] std::uint64_t hash(std::uint64_t seed) const;
 
  private:
+  /// Returns the first of these values that matches in the query's order, or null.
+  [[nodiscard]] const Bytes* first_allowed(std::size_t field, std::span<const Bytes> values) const;
+  /// Returns the interval in which the entries of the values in `allowed` lie.
+  [[nodiscard]] Interval listed(std::size_t field, const Interval& allowed) const;
+
   /// For each of the first fields, the values that it may have. The intervals ascend.
   std::vector<std::vector<Interval>> allowed_;
   std::size_t fields_ = 0;
   std::size_t entry_fields_ = 0;
   std::size_t equal_fields_ = 0;
   bool descends_ = false;
+  bool rounds_ = false;  // the entries round long integers, and so do the terms of the results
 };
 
 }  // namespace coterie::index

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "node/index/status.h"
 #include "node/index/term_reader.h"
@@ -14,7 +15,7 @@ namespace coterie::index {
 
 /// The parts of an index. These bytes are stored on disk.
 enum class Section : char {
-  entries = 'e',  ///< term | tail -> the record's key
+  entries = 'e',  ///< term | tail -> the record's key, and its expiry
   secret = 'k',   ///< the key of the terms' hashes
   lists = 'l',    ///< stored key -> the terms of a large record
   wide = 'w',     ///< tail -> the key of a record that each query must read
@@ -28,10 +29,13 @@ inline constexpr std::size_t prefix_bytes = 10;
 /// Returns the index's id if the key lies in Section::entries.
 [[nodiscard]] std::optional<std::uint64_t> index_of_entry(BytesView key);
 
-/// Returns the value of a record's entries.
-[[nodiscard]] BytesView entry_value_of(BytesView stored_key);
+/// Returns the value of a record's entries. `expires_ms` is as in Terms.
+[[nodiscard]] Bytes entry_value_of(BytesView stored_key, std::uint64_t expires_ms);
+[[nodiscard]] std::size_t entry_value_bytes(BytesView stored_key, std::uint64_t expires_ms);
 /// Returns the stored key that an entry names, or nullopt if the entry is damaged.
 [[nodiscard]] std::optional<Bytes> key_in_entry(BytesView key, BytesView value, BucketId bucket);
+/// Returns the expiry in the value of an entry that names this key, or 0.
+[[nodiscard]] std::uint64_t expiry_in_entry(BytesView value, BytesView stored_key);
 
 /// `version` is the record's leaf_hash(). The list is valid only for this version.
 [[nodiscard]] Bytes encode_term_list(const Terms& terms, std::uint64_t version);
@@ -60,6 +64,9 @@ struct Progress {
   Bytes next_key = {};  ///< where the phase goes on
   Counts counts = {};
   Counts passed = {};  ///< of the records below `next_key`, while building or rewriting
+  /// True if the entries come from 0.4, which found fewer terms. The next scrub adds the others.
+  bool is_outdated = false;
+  std::vector<Example> examples = {};
 
   bool operator==(const Progress&) const = default;
 };
@@ -67,7 +74,8 @@ struct Progress {
 [[nodiscard]] KeyRange progress_keys();
 [[nodiscard]] Bytes progress_key(std::uint64_t index);
 [[nodiscard]] Bytes encode_progress(const Progress& progress);
-/// If the value is damaged or has a newer format, the result has the phase `erasing`.
+/// If the value is damaged or has a newer format, the result has the phase `erasing`. If it has the
+/// first format, the phase begins anew, or a scrub begins.
 [[nodiscard]] Progress decode_progress(BytesView key, BytesView value);
 
 }  // namespace coterie::index

@@ -137,6 +137,7 @@ Result<void> IndexSteps::write_entries(KeptIndex& index, Batch& batch, std::vect
     if (!terms) return std::unexpected(terms.error());
     add_entry_writes(index, {key, {}, *terms, version.has_value(), version.value_or(0)}, out);
     index.progress.passed += index.counts_of(key, *terms);
+    if (terms->flaw() != Flaw::none) index.note_flaw(key, terms->flaw());
   }
   return {};
 }
@@ -173,6 +174,7 @@ void IndexSteps::end_phase(KeptIndex& index, std::vector<Write>& out) const {
   Progress& progress = index.progress;
   if (reads_records(progress.phase)) progress.counts = progress.passed;
   progress.passed = {};
+  progress.is_outdated = false;
   if (progress.phase != Phase::erasing) {
     progress.phase = progress.phase == Phase::rewriting ? Phase::weeding : Phase::ready;
     return;

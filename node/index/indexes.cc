@@ -18,7 +18,8 @@ constexpr std::uint32_t build_retry_ms = 1000;
 
 /// Tokens are spread evenly, so the next key says how far a build has come.
 double progress_of(const KeptIndex& index) {
-  if (index.progress.phase != Phase::building) return index.is_built() ? 1 : 0;
+  if (index.progress.phase != Phase::building && !index.progress.is_outdated)
+    return index.is_built() ? 1 : 0;
   const Bytes token = index.progress.next_key + Bytes(sizeof(std::uint64_t), '\0');
   return std::ldexp(static_cast<double>(ByteReader(token).u64_sorted()), -64);
 }
@@ -29,27 +30,21 @@ bool has_drifted(const KeptIndex& index) {
   return std::abs(index.unsaved_bytes) > std::max<std::int64_t>(1024, index.counts().bytes / 100);
 }
 
-Counts difference(const Counts& after, const Counts& before) {
-  return {.entries = after.entries - before.entries,
-          .bytes = after.bytes - before.bytes,
-          .missing = after.missing - before.missing,
-          .wide = after.wide - before.wide};
-}
-
 }  // namespace
 
 void add_entry_writes(const KeptIndex& index, const EntryChange& change, std::vector<Write>& out) {
-  if (change.before.all != change.after.all) {
+  const bool has_same_value = change.before.expires_ms == change.after.expires_ms;
+  if (change.before.all != change.after.all || !has_same_value) {
     const Bytes tail = tail_of(change.key);
     for (const Bytes& term : change.before.all) {
       if (std::ranges::binary_search(change.after.all, term)) continue;
       out.push_back({.space = Space::hints, .key = index.entry_key(term, tail)});
     }
     for (const Bytes& term : change.after.all) {
-      if (std::ranges::binary_search(change.before.all, term)) continue;
+      if (has_same_value && std::ranges::binary_search(change.before.all, term)) continue;
       out.push_back({.space = Space::hints,
                      .key = index.entry_key(term, tail),
-                     .value = Bytes(entry_value_of(change.key))});
+                     .value = entry_value_of(change.key, change.after.expires_ms)});
     }
   }
   if (!change.needs_list) return;
@@ -71,7 +66,10 @@ void Indexes::load() {
   };
   const auto take = [this](BytesView key, BytesView value) {
     Progress progress = decode_progress(key, value);
-    kept_[progress.id].progress = std::move(progress);
+    KeptIndex& index = kept_[progress.id];
+    // The new format must be stored before any new entry, so that 0.4 would build the index anew.
+    index.is_unsaved = progress.is_outdated;
+    index.progress = std::move(progress);
     return true;
   };
   const KeyRange keys = progress_keys();
@@ -194,16 +192,19 @@ void Indexes::draft(const Write& write, std::span<KeptIndex* const> indexes,
     if (!leaves_entries) {
       add_entry_writes(index, {write.key, before[i], after[i], is_large, write.new_leaf_hash}, out);
     }
-    const Counts change =
-        difference(index.counts_of(write.key, after[i]), index.counts_of(write.key, before[i]));
-    if (change != Counts())
-      drafted_.push_back({&index, change, write.key < index.progress.next_key, leaves_entries});
+    Counts change = index.counts_of(write.key, after[i]);
+    change -= index.counts_of(write.key, before[i]);
+    if (change == Counts()) continue;
+    const bool has_flaw = before[i].flaw() != Flaw::none || after[i].flaw() != Flaw::none;
+    drafted_.push_back({&index, change, write.key < index.progress.next_key, leaves_entries,
+                        has_flaw ? write.key : Bytes(), after[i].flaw()});
   }
 }
 
 void Indexes::confirm() {
   bool must_save = false;
-  for (const auto& [index, change, is_passed, leaves_entries] : drafted_) {
+  for (const auto& [index, change, is_passed, leaves_entries, flawed_key, flaw] : drafted_) {
+    if (!flawed_key.empty()) index->note_flaw(flawed_key, flaw);
     index->progress.counts += change;
     // An earlier write of this batch may have begun a new scrub, which has passed no key yet.
     if (is_passed && !index->progress.next_key.empty()) index->progress.passed += change;
@@ -259,7 +260,8 @@ Result<void> Indexes::read(const wire::IndexScan& scan, KeptIndex::Page& out) {
                     "create it again with --plain-terms, or drop it and use --equal-only");
   }
   KeptIndex& index = found->second;
-  if (index.is_built() || is_planted("index unbuilt copy")) {
+  const bool lacks_null = scan.asks_for_null && index.progress.is_outdated;
+  if ((index.is_built() && !lacks_null) || is_planted("index unbuilt copy")) {
     auto done = index.read(store_, scan, out);
     if (!out.has_met_damage || is_planted("index ignores loss")) return done;
     index.begin_erasing();
@@ -311,12 +313,15 @@ std::vector<Status> Indexes::status() const {
   for (const auto& [id, index] : kept_) {
     using enum Status::State;
     const Progress& progress = index.progress;
-    const Status::State state = index.is_built() ? ready : building;
+    const bool is_overfull = std::cmp_greater(index.counts().wide, limits::query_wide_records);
+    const Status::State state = !index.is_built() ? building : is_overfull ? overfull : ready;
     out.push_back({.bucket = progress.bucket,
                    .id = id,
                    .state = progress.is_dropped ? dropping : state,
                    .progress = progress_of(index),
-                   .counts = index.counts()});
+                   .counts = index.counts(),
+                   .examples = progress.examples,
+                   .is_outdated = progress.is_outdated});
   }
   if (!encrypts_) return out;
   for (const Bucket& bucket : epoch_->buckets()) {

@@ -67,6 +67,8 @@ class Indexes {
     Counts change;
     bool is_passed = false;       // the running build or scrub has passed the record
     bool leaves_entries = false;  // the record is erased, but its entries stay
+    Bytes flawed_key = {};        // the record's key, if it has had or gets a flaw
+    Flaw flaw = Flaw::none;
   };
 
   void load();

@@ -3,6 +3,7 @@
 #include <sodium.h>
 
 #include <algorithm>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -60,6 +61,43 @@ std::size_t entries_asked(const wire::IndexScan& scan) {
   return std::clamp<std::size_t>(scan.limit_records, 1, limits::scan_page_records);
 }
 
+/// Skips the entries that would only cost the coordinator a get.
+class EntryFilter {
+ public:
+  /// With cold data, it visits no more entries than wanted_by() has fetched.
+  EntryFilter(const wire::IndexScan& scan, BucketId bucket, bool is_warm)
+      : scan_(scan),
+        bucket_(bucket),
+        is_cold_(!is_warm && !scan.has_token),
+        left_(is_cold_ ? entries_asked(scan) : limits::query_passed_entries) {}
+
+  [[nodiscard]] bool is_spent() const { return left_ == 0; }
+
+  /// If it returns false, `stored_key` is the key that the entry names, or nullopt for damage.
+  bool skips(BytesView key, BytesView value, std::optional<Bytes>& stored_key) {
+    const BytesView tail = key.substr(key.size() - std::min(key.size(), limits::index_tail_bytes));
+    // The round that covers a later entry of a record also covers its first one in this reply.
+    bool is_skipped =
+        (scan_.has_token && ByteReader(tail).u64_sorted() != scan_.token) || named_.contains(tail);
+    if (!is_skipped) {
+      stored_key = key_in_entry(key, value, bucket_);
+      const std::uint64_t expires_ms = stored_key ? expiry_in_entry(value, *stored_key) : 0;
+      // If another copy has a value that lives longer, that copy names the record.
+      is_skipped = expires_ms != 0 && expires_ms <= scan_.now_ms;
+    }
+    if (is_skipped || is_cold_) --left_;
+    if (!is_skipped) named_.emplace(tail);
+    return is_skipped;
+  }
+
+ private:
+  const wire::IndexScan& scan_;
+  BucketId bucket_;
+  bool is_cold_;
+  std::size_t left_;
+  std::set<Bytes, std::less<>> named_;  // tails
+};
+
 /// Adds an entry to the page. Returns false if the entry is damaged.
 bool add_entry(KeptIndex::Page& page, Bytes position, std::optional<Bytes> stored_key) {
   page.has_met_damage = !stored_key;
@@ -80,6 +118,7 @@ void KeptIndex::begin_erasing() {
   progress.phase = Phase::erasing;
   progress.next_key.clear();
   progress.counts = progress.passed = {};
+  progress.examples.clear();
   is_unsaved = true;
 }
 
@@ -88,6 +127,7 @@ void KeptIndex::begin_scrub() {
   progress.phase = Phase::rewriting;
   progress.next_key.clear();
   progress.passed = {};
+  progress.examples.clear();
   is_unsaved = true;
 }
 
@@ -111,16 +151,34 @@ Bytes KeptIndex::list_key(BytesView stored_key) const {
 Counts KeptIndex::counts_of(BytesView stored_key, const Terms& terms) const {
   std::size_t bytes =
       terms.all.size() * (entry_overhead_bytes + prefix_bytes + limits::index_tail_bytes +
-                          entry_value_of(stored_key).size());
+                          entry_value_bytes(stored_key, terms.expires_ms));
   for (const Bytes& term : terms.all) bytes += secret.empty() ? term.size() : hashed_term_bytes;
-  return {.entries = std::ssize(terms.all),
-          .bytes = static_cast<std::int64_t>(bytes),
-          .missing = terms.has_value && terms.all.empty() ? 1 : 0,
-          .wide = terms.is_wide() ? 1 : 0};
+  const bool is_missing = terms.has_value && terms.all.empty();
+  Counts out{.entries = std::ssize(terms.all),
+             .bytes = static_cast<std::int64_t>(bytes),
+             .missing = is_missing ? 1 : 0,
+             .wide = terms.is_wide() ? 1 : 0,
+             .values = terms.has_value ? 1 : 0,
+             .not_json = terms.flaw() == Flaw::not_json ? 1 : 0};
+  for (std::size_t field = 0; field < limits::index_fields; ++field) {
+    const Content content = terms.contents.at(field);
+    if (content != Content::other) out.fields.at(field).at(std::to_underlying(content)) = 1;
+  }
+  return out;
+}
+
+void KeptIndex::note_flaw(BytesView stored_key, Flaw flaw) {
+  const auto key = decode_key(stored_key);
+  if (!key) return;
+  std::erase_if(progress.examples, [&key](const Example& each) {
+    return each.partition_key == key->partition_key && each.sort_key == key->sort_key;
+  });
+  if (flaw == Flaw::none) return;
+  add_example(progress.examples, {flaw, Bytes(key->partition_key), Bytes(key->sort_key)});
 }
 
 Result<void> KeptIndex::read(const Store& store, const wire::IndexScan& scan, Page& out) const {
-  std::size_t passed = 0;
+  EntryFilter filter(scan, progress.bucket, store.is_at_hand(Space::hints, {}));
   Wanted part{
       .space = Space::hints, .entries = limits::range_scan_entries, .descends = scan.descends};
   for (std::size_t i = 0; i < scan.ranges.size() && out.reply.next.empty(); ++i) {
@@ -130,19 +188,13 @@ Result<void> KeptIndex::read(const Store& store, const wire::IndexScan& scan, Pa
       return Bytes(range.term).append(key.substr(range.head_bytes));
     };
     const auto visit = [&](BytesView key, BytesView value) {
-      Bytes position = position_of(key);
-      if (out.reply.entries.size() == entries_asked(scan) ||
-          passed == limits::query_passed_entries) {
-        out.reply.next = out.bytes.emplace_back(std::move(position));
+      if (out.reply.entries.size() == entries_asked(scan) || filter.is_spent()) {
+        out.reply.next = out.bytes.emplace_back(position_of(key));
         return false;
       }
-      const BytesView tail =
-          key.substr(key.size() - std::min(key.size(), limits::index_tail_bytes));
-      if (!scan.has_token || ByteReader(tail).u64_sorted() == scan.token) {
-        return add_entry(out, std::move(position), key_in_entry(key, value, progress.bucket));
-      }
-      ++passed;
-      return true;
+      std::optional<Bytes> stored_key;
+      return filter.skips(key, value, stored_key) ||
+             add_entry(out, position_of(key), std::move(stored_key));
     };
     part.key = range.keys.from;
     part.to = range.keys.to;

@@ -40,6 +40,9 @@ struct KeptIndex {
   /// Returns what a record with these terms adds to the counts.
   [[nodiscard]] Counts counts_of(BytesView stored_key, const Terms& terms) const;
 
+  /// Makes the record an example of its flaw, or stops it from being one.
+  void note_flaw(BytesView stored_key, Flaw flaw);
+
   /// The entries of a reply point into `bytes`.
   struct Page {
     wire::IndexScanReply reply;

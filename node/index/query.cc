@@ -31,8 +31,8 @@ std::vector<Interval> beyond(std::vector<Interval> ranges, const Bytes& bound, b
 }
 
 bool is_position(BytesView bytes) {
-  return bytes.size() > limits::index_tail_bytes && bytes[0] >= std::to_underlying(Tag::truth) &&
-         bytes[0] < std::to_underlying(Tag::end);
+  return bytes.size() > limits::index_tail_bytes &&
+         static_cast<unsigned char>(bytes[0]) < std::to_underlying(Tag::end);
 }
 
 template <class Match>
@@ -71,9 +71,8 @@ Query::Query(const wire::Find& find, const Index& index, Conditions conditions)
   hash_ = conditions_.hash(hash64(partition_key_, order));
 }
 
-Result<Query> Query::make(const wire::Find& find, const Bucket& bucket, const Index& index,
-                          JsonFields& json) {
-  auto conditions = Conditions::of(find, bucket, index, json);
+Result<Query> Query::make(const wire::Find& find, const Bucket& bucket, const Index& index) {
+  auto conditions = Conditions::of(find, bucket, index);
   if (!conditions) return std::unexpected(conditions.error());
   Query out(find, index, *std::move(conditions));
   if (auto resumed = out.resume(find.cursor); !resumed) return std::unexpected(resumed.error());
@@ -148,7 +147,8 @@ wire::IndexScan Query::scan() {
   wire::IndexScan out{.bucket = bucket_,
                       .index = index_.id,
                       .limit_records = static_cast<std::uint32_t>(wanted),
-                      .descends = descends_};
+                      .descends = descends_,
+                      .asks_for_null = asks_for_null()};
   const std::vector<Interval> whole =
       conditions_.names_entry_terms() ? conditions_.entry_ranges() : std::vector<Interval>();
   for (const Interval& range : asked_) {
@@ -207,13 +207,16 @@ Result<std::optional<std::vector<Bytes>>> Query::choose(Candidates candidates) {
     return std::nullopt;
   }
   std::vector<Bytes> keys = std::move(candidates.wide_keys_);
-  std::erase_if(keys, [this](const Bytes& key) { return !is_wanted_key(key); });
+  std::erase_if(keys, [this](const Bytes& key) {
+    return !is_wanted_key(key) || known_.contains(tail_of(key));
+  });
   make_set(keys);
   round_.positions.resize(keys.size());
   std::set<Bytes, std::less<>> chosen(keys.begin(), keys.end());
   while (!entries.empty()) {
     auto entry = entries.extract(descends_ ? std::prev(entries.end()) : entries.begin());
-    if (!chosen.insert(entry.mapped()).second) continue;
+    const BytesView tail = BytesView(entry.key()).substr(term_in(entry.key()).size());
+    if (known_.contains(tail) || !chosen.insert(entry.mapped()).second) continue;
     keys.push_back(std::move(entry.mapped()));
     round_.positions.push_back(std::move(entry.key()));
   }
@@ -229,24 +232,28 @@ bool Query::needs(std::size_t place) const {
 void Query::on_record(BytesView key, const wire::GetReply& record, TermReader& reader) {
   std::optional<Bytes> first;
   std::size_t entry_bytes = 0;
+  bool is_first_new = false;
   for (const wire::SiblingView& sibling : record.siblings) {
     FieldValues values = reader.fields_of(sibling, index_);
     if (is_planted("index every term") && bound_) {
-      std::erase_if(values[0], [this](const Bytes& value) { return value < *bound_; });
+      std::erase_if(values.common[0], [this](const Bytes& value) { return value < *bound_; });
     }
     std::size_t bytes = 0;
     auto term = conditions_.first_match(values, bytes);
-    if (!term || (first && !precedes(*term, *first))) continue;
+    // The shards of 0.4 have no entries with null, so in their indexes any other match goes first.
+    const bool is_new = !index_.has_exact_entries && values.has_null();
+    if (!term || (first && (is_new == is_first_new ? !precedes(*term, *first) : is_new))) continue;
+    is_first_new = is_new;
     first = std::move(term);
     entry_bytes = bytes;
   }
-  if (!first) return;
-  // Only the round that covers the record's first matching term returns it.
   const Bytes tail = tail_of(key);
+  if (!first) return remember(tail);
+  // Only the round that covers the record's first matching term returns it.
   Match match{.key = Bytes(key), .position = first->substr(0, entry_bytes) + tail};
-  if (!is_before(match.position, round_.bound) || (bound_ && is_before(match.position, bound_))) {
-    return;
-  }
+  if (!is_before(match.position, round_.bound)) return;
+  remember(tail);
+  if (bound_ && is_before(match.position, bound_)) return;
   Bytes rank = must_sort(match.position) ? first->substr(0, limits::index_sorted_term_bytes) + tail
                                          : match.position;
   if (!last_rank_.empty() && !precedes(last_rank_, rank)) return;
@@ -260,6 +267,10 @@ void Query::on_record(BytesView key, const wire::GetReply& record, TermReader& r
     }
   }
   keep(std::move(rank), std::move(match));
+}
+
+void Query::remember(Bytes tail) {
+  if (round_.bound && known_.size() < limits::query_known_records) known_.insert(std::move(tail));
 }
 
 /// Adds a match to the round, and drops the last ones if the page has no room for them.

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "base/error.h"
@@ -40,12 +41,13 @@ class Query {
  public:
   /// Errors: invalid_argument if the query or its cursor does not fit the index.
   [[nodiscard]] static Result<Query> make(const wire::Find& find, const Bucket& bucket,
-                                          const Index& index, JsonFields& json);
+                                          const Index& index);
 
   /// Returns true if the page is full, or if there are no more results.
   [[nodiscard]] bool is_complete() const { return is_full_ || ranges_.empty(); }
   /// Returns true if the page's cursor differs from the one with which the query began.
   [[nodiscard]] bool has_advanced() const { return has_advanced_; }
+  [[nodiscard]] bool asks_for_null() const { return conditions_.asks_for_null(); }
   [[nodiscard]] const Index& index() const { return index_; }
 
   /// Returns the request for the next entries. It points into this object.
@@ -97,6 +99,7 @@ class Query {
   [[nodiscard]] std::size_t room() const;
   [[nodiscard]] std::size_t entries_wanted() const;
   [[nodiscard]] bool is_wanted_key(BytesView key) const;
+  void remember(Bytes tail);
   void keep(Bytes rank, Match match);
   void advance_to(const std::optional<Bytes>& bound);
 
@@ -116,6 +119,8 @@ class Query {
   /// empty, earlier pages have returned the matches up to it.
   Bytes last_rank_;
   Round round_;
+  /// The tails of records that this page has read, and that no later round would return.
+  std::set<Bytes, std::less<>> known_;
   std::vector<Match> results_;
   std::size_t result_bytes_ = 0;
   std::uint32_t count_ = 0;

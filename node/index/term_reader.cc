@@ -10,33 +10,34 @@
 namespace coterie::index {
 namespace {
 
-/// Adds the term of a member of a set, or of a text field of a map.
-void add_element(const merging::Element& element, const Index& index, Terms& terms) {
+/// Returns the first field of a member of a set, or of a text field of a map.
+FieldValues values_of(const merging::Element& element, const Index& index) {
   const std::string& field = index.fields.front();
   const bool is_member = element.kind == merging::ElementKind::member;
   const bool is_field = element.kind == merging::ElementKind::text && element.slot.name == field;
-  if (field == whole_value_field ? !is_member : !is_field) return;
-  terms.all.push_back(encode_text(is_member ? element.slot.name : element.body));
-  if (terms.all.back().size() > limits::index_entry_term_bytes) {
-    terms.all.back().resize(limits::index_entry_term_bytes);
+  FieldValues out;
+  if (field == whole_value_field ? is_member : is_field) {
+    out.add_text(index, 0, is_member ? element.slot.name : element.body);
   }
+  return out;
 }
 
-/// The terms of one JSON value may have this many bytes in all. Long fields count as cut.
-constexpr std::size_t term_bytes_most = 512U << 10;
-constexpr std::size_t longest_terms_most = term_bytes_most / limits::index_entry_term_bytes;
-
-bool has_too_many_terms(const FieldValues& values, std::size_t fields) {
-  const std::size_t terms = count_terms(values, fields);
-  if (terms <= longest_terms_most) return false;
-  std::size_t bytes = 0;
+/// Adds the terms of one sibling.
+void add_terms(const FieldValues& values, const Index& index, std::size_t fields, Terms& terms) {
   for (std::size_t field = 0; field < fields; ++field) {
-    std::size_t of_field = 0;
-    for (const Bytes& value : values.at(field))
-      of_field += std::min(value.size(), limits::index_entry_term_bytes);
-    bytes += of_field * terms / values.at(field).size();
+    terms.contents.at(field) = std::max(terms.contents.at(field), values.contents.at(field));
   }
-  return terms > limits::index_terms || bytes > term_bytes_most;
+  values.add_entry_terms(index, fields, terms.all);
+}
+
+std::uint64_t last_expiry_of(const Record& record) {
+  std::uint64_t last = 0;
+  for (const Sibling& sibling : record.siblings) {
+    if (sibling.is_delete) continue;
+    if (sibling.expires_ms == 0) return 0;
+    last = std::max(last, sibling.expires_ms);
+  }
+  return last;
 }
 
 /// Returns true if a JSON value with so many commas may have too many terms. The fields give the
@@ -67,13 +68,11 @@ bool has_newer_rival(const Record& record, const Sibling& sibling, bool is_mergi
 
 }  // namespace
 
-FieldValues TermReader::parsed_fields(const Index& index, std::size_t fields) const {
-  FieldValues out;
-  for (std::size_t field = 0; field < fields; ++field) {
-    json_.add_values(index.fields[field], out.at(field));
-    make_set(out.at(field));
-  }
-  return out;
+Flaw Terms::flaw() const {
+  if (is_wide()) return Flaw::wide;
+  if (std::ranges::count(contents, Content::unfit) > 0) return Flaw::unfit;
+  if (!has_value || !all.empty()) return Flaw::none;
+  return is_json ? Flaw::no_field : Flaw::not_json;
 }
 
 std::vector<Terms> TermReader::terms_of(const Record& record, const Bucket& bucket,
@@ -87,25 +86,31 @@ std::vector<Terms> TermReader::terms_of(const Record& record, const Bucket& buck
     if (bucket.is_merging() ? !element.is_value() : sibling.is_delete) continue;
     const bool is_text = !bucket.is_merging() || (element.slot.scope == merging::Scope::key &&
                                                   element.kind == merging::ElementKind::text);
-    if (is_text) json_.parse(bucket.is_merging() ? element.body : sibling.value);
+    const bool is_json =
+        !is_text || json_.parse(bucket.is_merging() ? element.body : sibling.value);
     for (std::size_t i = 0; i < indexes.size(); ++i) {
+      const Index& index = *indexes[i];
       out[i].has_value = true;
+      out[i].is_json = out[i].is_json && is_json;
       if (!is_text) {
-        add_element(element, *indexes[i], out[i]);
+        add_terms(values_of(element, index), index, 1, out[i]);
         continue;
       }
-      const std::size_t fields = entry_fields(bucket, *indexes[i]);
-      const FieldValues values = parsed_fields(*indexes[i], fields);
+      const std::size_t fields = entry_fields(bucket, index);
+      const FieldValues values = FieldValues::of(json_, index, fields);
       // Many siblings must not multiply the limit.
-      if (has_too_many_terms(values, fields) || out[i].all.size() > limits::index_terms) {
+      if (values.is_wide(fields) || out[i].all.size() > limits::index_terms) {
         out[i].all.emplace_back();
       } else {
-        add_entry_terms(values, fields, out[i].all);
+        add_terms(values, index, fields, out[i]);
       }
     }
   }
   json_.release();
-  for (Terms& terms : out) make_set(terms.all);
+  for (Terms& terms : out) {
+    make_set(terms.all);
+    terms.expires_ms = bucket.is_merging() ? 0 : last_expiry_of(record);
+  }
   return out;
 }
 
@@ -113,19 +118,22 @@ FieldValues TermReader::fields_of(const wire::SiblingView& value, const Index& i
   FieldValues out;
   if (value.type == wire::ValueType::text) {
     json_.parse(value.value);
-    out = parsed_fields(index, index.fields.size());
+    out = FieldValues::of(json_, index, index.fields.size());
     json_.release();
-  } else if (index.fields.front() == whole_value_field) {
+    return out;
+  }
+  if (index.fields.front() == whole_value_field) {
     if (value.type != wire::ValueType::set) return out;
     const auto members = merging::decode_set(value.value).value_or(std::vector<BytesView>());
-    for (const BytesView member : members) out[0].push_back(encode_text(member));
+    for (const BytesView member : members) out.add_text(index, 0, member);
   } else if (value.type == wire::ValueType::map) {
     const auto map = merging::decode_map(value.value).value_or(std::vector<merging::Field>());
     for (std::size_t field = 0; field < index.fields.size(); ++field) {
       const auto found = std::ranges::find(map, index.fields[field], &merging::Field::name);
-      if (found != map.end() && !found->is_counter) out.at(field) = {encode_text(found->value)};
+      if (found != map.end() && !found->is_counter) out.add_text(index, field, found->value);
     }
   }
+  out.finish(index.fields.size());
   return out;
 }
 
@@ -144,9 +152,9 @@ std::size_t TermReader::entry_bytes(BytesView text, const Bucket& bucket) {
   std::size_t bytes = 0;
   for (const Index& index : bucket.indexes) {
     const std::size_t fields = entry_fields(bucket, index);
-    const FieldValues values = parsed_fields(index, fields);
+    const FieldValues values = FieldValues::of(json_, index, fields);
     std::vector<Bytes> terms;
-    if (!has_too_many_terms(values, fields)) add_entry_terms(values, fields, terms);
+    if (!values.is_wide(fields)) values.add_entry_terms(index, fields, terms);
     make_set(terms);
     bytes += bytes_in(terms, index);
   }
@@ -163,7 +171,7 @@ Result<void> TermReader::check_value(BytesView value, const Bucket& bucket) {
     const std::size_t fields = entry_fields(bucket, index);
     if (!may_be_wide(commas, fields)) continue;
     if (!std::exchange(is_parsed, true)) json_.parse(value);
-    if (has_too_many_terms(parsed_fields(index, fields), fields)) wide = &index;
+    if (FieldValues::of(json_, index, fields).is_wide(fields)) wide = &index;
   }
   json_.release();
   if (wide == nullptr) return {};
@@ -171,7 +179,10 @@ Result<void> TermReader::check_value(BytesView value, const Bucket& bucket) {
               "the value would have more than " + std::to_string(limits::index_terms) +
                   " entries, or more than " + std::to_string(term_bytes_most >> 10) +
                   " KiB of terms, in the index " + wide->name +
-                  "; each combination of its arrays' elements gets one, so split the value");
+                  "; each combination of its arrays' elements gets one, so split the value" +
+                  (wide->fields.size() > 1 && wide->same_element.empty()
+                       ? ". If the fields lie in one array, create the index with --same-element"
+                       : ""));
 }
 
 }  // namespace coterie::index

@@ -1,10 +1,13 @@
 #pragma once
 
+#include <array>
+#include <cstdint>
 #include <span>
 #include <vector>
 
 #include "base/error.h"
 #include "base/wire/messages.h"
+#include "node/index/field_values.h"
 #include "node/index/json_fields.h"
 #include "node/index/terms.h"
 #include "storage/records/record.h"
@@ -17,8 +20,14 @@ struct Terms {
   /// of every query. A record has it if it is damaged, or if one of its values has too many terms.
   std::vector<Bytes> all = {};
   bool has_value = false;  ///< false for a tombstone
+  bool is_json = true;     ///< false if a value is not JSON
+  std::array<Content, limits::index_fields> contents = {};
+  /// When the last of the values expires. It is 0 if one never does, and in a merging bucket, where
+  /// another copy may prolong the life of this copy's fields.
+  std::uint64_t expires_ms = 0;
 
   [[nodiscard]] bool is_wide() const { return !all.empty() && all.front().empty(); }
+  [[nodiscard]] Flaw flaw() const;
   bool operator==(const Terms&) const = default;
 };
 
@@ -39,9 +48,6 @@ class TermReader {
   [[nodiscard]] std::size_t entry_bytes(BytesView text, const Bucket& bucket);
 
  private:
-  /// Returns the first `fields` fields of the parsed value.
-  [[nodiscard]] FieldValues parsed_fields(const Index& index, std::size_t fields) const;
-
   JsonFields json_;
 };
 

@@ -1,8 +1,8 @@
 #pragma once
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "base/bytes.h"
@@ -15,14 +15,28 @@
 namespace coterie::index {
 
 /// The first byte of an encoded value. These bytes are stored on disk.
-enum class Tag : char { truth = 1, number = 2, text = 3, end = 4 };
+enum class Tag : char { null = 0, truth = 1, number = 2, text = 3, end = 4 };
 
+[[nodiscard]] Bytes encode_null();
 [[nodiscard]] Bytes encode_truth(bool truth);
 /// Equal numbers have the same encoding, whatever their type is. `number` must not be NaN.
 [[nodiscard]] Bytes encode_number(double number);
 [[nodiscard]] Bytes encode_number(std::int64_t number);
 [[nodiscard]] Bytes encode_number(std::uint64_t number);
+/// Encodes a decimal number, which may have a sign, leading zeros, a fraction and an exponent. An
+/// integer of any length stays exact. Returns nullopt if `text` is no number.
+[[nodiscard]] std::optional<Bytes> encode_decimal(BytesView text);
+[[nodiscard]] bool is_json_number(BytesView text);
+/// Returns true for an encoded integer beyond 64 bits that no double equals.
+[[nodiscard]] bool is_long_integer(BytesView value);
+/// Returns an encoded value as an index without Index::has_exact_entries lists it.
+[[nodiscard]] Bytes rounded(BytesView value);
+/// Returns a bound that is above rounded() of each value below `bound`.
+[[nodiscard]] Bytes end_of_rounded(BytesView bound);
 [[nodiscard]] Bytes encode_text(BytesView text);
+/// Returns the text in an encoded value, or nullopt if that is no text. Each zero byte of the text
+/// is still followed by a byte 255.
+[[nodiscard]] std::optional<BytesView> text_in(BytesView value);
 /// Returns the bytes with which the encodings of all texts with this prefix begin.
 [[nodiscard]] Bytes encode_prefix(BytesView prefix);
 
@@ -30,22 +44,12 @@ enum class Tag : char { truth = 1, number = 2, text = 3, end = 4 };
 /// other than 0xff.
 [[nodiscard]] Bytes end_of_prefix(BytesView prefix);
 
-/// The encoded values that one JSON value, map or set has in each field of an index.
-using FieldValues = std::array<std::vector<Bytes>, limits::index_fields>;
-
 /// Sorts the strings, and drops the duplicates.
 void make_set(std::vector<Bytes>& strings);
 
 /// Returns how many fields the entries of an index hold. In a merging bucket, two fields of a map
 /// may come from different copies, so that no copy has both. The entries then hold only the first.
 [[nodiscard]] std::size_t entry_fields(const Bucket& bucket, const Index& index);
-
-/// Returns the number of terms that the first `fields` fields give, or limits::index_terms + 1 if
-/// there are more than the limit.
-[[nodiscard]] std::size_t count_terms(const FieldValues& values, std::size_t fields);
-/// Adds each combination of the values in the first `fields` fields to `terms`. The terms are cut
-/// at limits::index_entry_term_bytes.
-void add_entry_terms(const FieldValues& values, std::size_t fields, std::vector<Bytes>& terms);
 
 /// Returns the bytes that identify a record in a position: its token, and a hash of its key.
 [[nodiscard]] Bytes tail_of(BytesView stored_key);

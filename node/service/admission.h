@@ -151,6 +151,14 @@ class Admission {
     return bucket.has_max_rate() ? rates_.admit(bucket, 1, 0) : Result<void>();
   }
 
+  /// Charges a query for the records that it has read. Returns false if its page should end,
+  /// because the bucket has used up its rate.
+  bool charge_query(const Bucket& bucket, double requests) {
+    if (!bucket.has_max_rate()) return true;
+    rates_.charge(bucket.id, requests, 0);
+    return !rates_.is_in_debt(bucket.id);
+  }
+
   /// Judges an admitted request whose records are in memory. After `wait`, call wait_for_share(),
   /// and ask again with `has_waited` when the request resumes. A write is then refused if it has
   /// missed its window.

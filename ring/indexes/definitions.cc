@@ -33,7 +33,8 @@ std::string fault_of_field(const Index& index, const std::string& field) {
   if (field.starts_with('.') || field.ends_with('.') || field.contains("..") ||
       field.starts_with("$.") || field.contains('[')) {
     return "the field " + field +
-           " is no path; write names with dots between them, such as items.sku, also for arrays";
+           " is no path; write names with dots between them. items.sku means each element of an "
+           "array, and items.0.sku the first one";
   }
   return {};
 }
@@ -46,7 +47,21 @@ std::string fault_of_index(const Index& index) {
   for (const std::string& field : index.fields) {
     if (std::string fault = fault_of_field(index, field); !fault.empty()) return fault;
   }
-  return {};
+  if (!index.types.empty() && index.types.size() != index.fields.size()) {
+    return "it needs one type for each field";
+  }
+  if (!index.is_simple() && !index.has_exact_entries) return "its entries must be exact";
+  std::size_t in_element = 0;
+  for (std::size_t i = 0; i < index.fields.size(); ++i)
+    in_element += index.is_in_element(i) ? 1U : 0U;
+  if (index.same_element.empty() || in_element >= 2) return {};
+  return "to come from the same element, two fields must begin with the path of its array, as "
+         "items.sku and items.price begin with items";
+}
+
+bool has_same_fields(const Index& one, const Index& other) {
+  return one.fields == other.fields && one.types == other.types &&
+         one.same_element == other.same_element;
 }
 
 Result<void> check_may_have_indexes(const Bucket& bucket) {
@@ -124,13 +139,14 @@ Result<void> create_index(EpochContents& next, std::string_view bucket, Index in
   const auto same = std::ranges::find(indexes, index.name, &Index::name);
   if (same != indexes.end()) {
     const bool allows = same->form == TermForm::plain && index.form == TermForm::shown;
-    if (allows && same->fields == index.fields) {
+    if ((allows || same->form == index.form) && has_same_fields(*same, index)) {
       same->form = index.form;
       return {};
     }
     return fail(ErrorCode::refused,
                 "bucket " + std::string(bucket) + " has an index " + index.name +
-                    " already; to change it, create one with another name, and then drop this one");
+                    " already, with other fields or options; to change it, create one with "
+                    "another name, and then drop this one");
   }
   std::size_t all = 0;
   // A restore has its own allowance, because its buckets may replace the present ones.

@@ -17,6 +17,13 @@ namespace coterie {
   return std::ranges::any_of(buckets, [](const Bucket& each) { return !each.indexes.empty(); });
 }
 
+/// Returns true if one of the buckets has an index that needs an epoch of format 15.
+[[nodiscard]] inline bool has_exact_indexes(std::span<const Bucket> buckets) {
+  return std::ranges::any_of(buckets, [](const Bucket& each) {
+    return std::ranges::any_of(each.indexes, &Index::has_exact_entries);
+  });
+}
+
 /// Returns the bucket's index with this name. Errors: `invalid_argument`, which names the indexes
 /// that exist.
 [[nodiscard]] Result<const Index*> find_index(const Bucket& bucket, std::string_view name);
@@ -25,9 +32,9 @@ namespace coterie {
 /// `invalid_argument`.
 [[nodiscard]] Result<void> check_indexes(const Bucket& bucket);
 
-/// Adds an index, and assigns it an id. If the same index exists with the form `plain`, the form
-/// `shown` replaces that one. Errors: `unknown_bucket`, `invalid_argument`; `refused` if the name
-/// is taken, or if there are too many indexes.
+/// Adds an index, and assigns it an id. If the same index exists, it stays; only the form `shown`
+/// replaces the form `plain`. Errors: `unknown_bucket`, `invalid_argument`; `refused` if another
+/// index has the name, or if there are too many indexes.
 [[nodiscard]] Result<void> create_index(EpochContents& next, std::string_view bucket, Index index);
 
 /// Errors: `unknown_bucket`, `invalid_argument`.

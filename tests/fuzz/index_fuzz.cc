@@ -6,6 +6,7 @@
 #include <cstdint>
 
 #include "base/codec.h"
+#include "node/index/field_types.h"
 #include "tests/unit/index/model.h"
 
 namespace coterie::index::rig {
@@ -56,13 +57,31 @@ void fuzz_value(const Bucket& bucket, BytesView input) {
   const Terms terms = reader.terms_of(*decode_record("key", stored), bucket, definitions).at(0);
   check(reader.check_value(input, bucket).has_value() != terms.is_wide(),
         "a put is refused exactly if it has too many terms");
-  JsonFields json;
   std::size_t entry_bytes = 0;
-  const auto lowest = Conditions::of({}, bucket, bucket.indexes[0], json)
-                          ->first_match(reader.fields_of({input}, bucket.indexes[0]), entry_bytes);
+  const FieldValues values = reader.fields_of({input}, bucket.indexes[0]);
+  const bool is_null = values.common[0] == std::vector{encode_null()};
+  const Question question{.equal = std::vector<Value>(is_null ? 1 : 0, null_value())};
+  const auto lowest =
+      Conditions::of(question.find(), bucket, bucket.indexes[0])->first_match(values, entry_bytes);
   check(lowest.has_value() != terms.all.empty(), "exactly the values with entries can match");
   check(!lowest || terms.is_wide() || terms.all.front() == lowest->substr(0, entry_bytes),
         "a query and an owner find the same lowest term");
+}
+
+/// Reads the input as a text of each type, and as a value with elements and positions.
+void fuzz_types(BytesView input) {
+  for (const FieldType type : {FieldType::number, FieldType::time, FieldType::nocase}) {
+    const auto value = with_type(type, encode_text(input));
+    if (value)
+      check(rounded(*value) < end_of_rounded(end_of_prefix(*value)), "a range has its value");
+  }
+  JsonFields json;
+  json.parse(input);
+  const Index definition{.name = "by", .fields = {"a.b", "a.0.c", "a.1"}, .same_element = "a"};
+  const FieldValues values = FieldValues::of(json, definition, 3);
+  std::vector<Bytes> terms;
+  if (!values.is_wide(3)) values.add_entry_terms(definition, 3, terms);
+  check(terms.size() <= limits::index_terms, "a value that is not wide has few terms");
 }
 
 /// Each value has one byte for its role and its type, and then its sized text.
@@ -70,8 +89,9 @@ void fuzz_query(FuzzedShop& store, BytesView input) {
   Question question{.shape = wire::RangeShape::count};
   for (ByteReader reader(input); reader.ok() && reader.left() > 0;) {
     const std::uint8_t head = reader.u8();
-    Value value{static_cast<wire::TermType>(head % 4), Bytes(reader.sized())};
+    Value value{static_cast<wire::TermType>(head >= 240 ? 4 : head % 4), Bytes(reader.sized())};
     std::optional<Value>* const roles[] = {nullptr, &question.from, &question.to, &question.prefix};
+    question.includes_to = (head & 16) != 0;
     if (auto* role = roles[head / 4 % 4]) {
       *role = std::move(value);
     } else {
@@ -110,6 +130,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const coterie::BytesView input(reinterpret_cast<const char*>(data) + 1, size - 1);
   if (data[0] % 4 == 0) fuzz_stored(input);
   if (data[0] % 4 == 1) fuzz_value(store.bucket, input);
+  if (data[0] % 4 == 1) fuzz_types(input);
   if (data[0] % 4 == 2) fuzz_query(store, input);
   if (data[0] % 4 == 3) fuzz_cursor(store, input);
   return 0;

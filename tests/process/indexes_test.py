@@ -13,7 +13,7 @@ import httpx
 import namespaces
 import side_by_side
 from cluster import ADMIN, COTERIE, NODE, PATIENCE, run, wait_until
-from releases import HERE, LAST_OF_0_3, node_of
+from releases import HERE, LAST, LAST_OF_0_3, node_of
 from safe_cluster import SafeCluster
 
 sys.path.append(str(HERE.parent / "python"))
@@ -165,6 +165,42 @@ class Indexes(unittest.TestCase):
         nodes.admin("index drop orders by_customer --yes")
         nodes.admin(CREATE + " --wait")
         refuses("an earlier index with the name by_customer", get(value="ann", cursor=cursor))
+
+    def test_untidy_values_are_found_or_named(self):
+        nodes, _ = self.local("--nodes 1", "orders", 0)
+        port = self.enterContext(httpx.Client(
+            base_url=f"http://{nodes.address(1)}/v1/buckets/orders", timeout=PATIENCE,
+            trust_env=False))
+        for key, value in (
+                ("a", r'{"who":"Ann","sent":"2027-01-31T23:30:00+01:00","total":"25","x":NaN}'),
+                ("b", r'{"who":"ANN","sent":null,"total":"100","x":"\ud83d"}'),
+                ("c", '{"who":"ann","sent":1801436400,"total":"9.5"}'),
+                ("d", "no JSON")):
+            port.put(f"/keys/{key}", content=value).raise_for_status()
+        create = "index create orders by --field who:nocase --field sent:time --wait"
+        nodes.admin(create)
+        told = nodes.admin(create)
+        self.assertIn("who:nocase, sent:time", told)
+        self.assertIn('1 of 4 values: left out, because the value is not JSON; for example "d"',
+                      told)
+        self.assertIn('listed as null, because sent has no time; for example "c"', told)
+        told = nodes.admin("index create orders by_total --field total --wait")
+        self.assertIn("--field total:number", told)
+
+        def find(words):
+            code, out, errors = run([COTERIE, "find", "--seeds", nodes.address(1, "client"), "-b",
+                                     "orders", "by", "--keys-only", *words.split()])
+            self.assertEqual(code, 0, errors)
+            return sorted(out.split())
+
+        self.assertEqual(find("aNN"), ["a", "b", "c"])
+        self.assertEqual(find("ann null --null"), ["b", "c"])
+        self.assertEqual(find("ann --to 2027-01-31"), [])
+        self.assertEqual(find("ann --through 2027-01-31"), ["a"])
+
+        answer = port.put("/keys/a", content="{}", headers={"Coterie-Expires-Ms": "1801436400"})
+        self.assertIn("looks like seconds", answer.json()["error"]["message"])
+        self.assertEqual(find("ann"), ["a", "b", "c"])
 
     def test_a_drop_erases_the_entries_and_a_restore_builds_them_again(self):
         nodes, orders = self.local("--nodes 1", "orders", 300)
@@ -440,6 +476,44 @@ class Indexes(unittest.TestCase):
         cluster.wait_well()
         cluster.admin(*create)
         self.assertEqual(self.tool(cluster, "find", "by_town", "Bern", "--count"), "1\n")
+
+    def test_an_index_of_0_4_finds_more_after_the_upgrade_and_works_on_the_way_back(self):
+        try:
+            program = node_of(LAST)
+        except SystemExit:
+            self.skipTest("the history lacks that release")
+        cluster = self.enterContext(SafeCluster(peers=2, partitions=16))
+        old = cluster.peers[1]
+        old.program = program
+        cluster.start()
+        cluster.wait_well()
+
+        def count(*words):
+            return run([COTERIE, "find", cluster.seeds()[0], "by", "--count", *words])[1].strip()
+
+        def restart(release):
+            self.assertEqual(old.terminate(), 0)
+            old.program = release
+            old.start()
+            cluster.wait_well()
+
+        serial = "8949020000123456700"
+        for key, value in (("1", f'{{"a":{serial}1,"b":1}}'), ("2", f'{{"a":{serial}2,"b":1}}'),
+                           ("3", '{"a":"x","c":NaN}')):
+            self.tool(cluster, "put", key, value, "--w", "all", "--time-to-live", "1h")
+        cluster.admin("index", "create", "default", "by", "--field=a", "--field=b", "--wait")
+        typed = ("index", "create", "default", "typed", "--field=a:number", "--wait")
+        self.assertIn("install a newer version", cluster.try_admin(*typed)[2])
+        self.assertEqual(count(serial + "2"), "1")
+        self.assertEqual(count("x", "null", "--null"), "")
+
+        restart(NODE)
+        wait_until(lambda: count("x", "null", "--null") == "1", "the entries for null")
+        self.assertEqual(count(serial + "2"), "1")
+        restart(program)
+        wait_until(lambda: count(serial + "2") == "1", "a new build on the old node")
+        restart(NODE)
+        cluster.admin(*typed)
 
 
 if __name__ == "__main__":

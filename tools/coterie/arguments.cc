@@ -132,7 +132,15 @@ Result<void> interpret_find(const CLI::App& command, const Raw& raw, Arguments& 
   }
   out.query.index = raw.index_and_values.front();
   for (std::size_t i = 1; i < raw.index_and_values.size(); ++i) {
-    out.query.equal.push_back(client::QueryValue::word(raw.index_and_values[i]));
+    const std::string& word = raw.index_and_values[i];
+    out.query.equal.push_back(word == "null" && command.count("--null") != 0
+                                  ? client::QueryValue::null()
+                                  : client::QueryValue::word(word));
+  }
+  if (command.count("--null") != 0 &&
+      std::ranges::count(out.query.equal, client::QueryValue::null()) == 0) {
+    return fail(ErrorCode::invalid_argument,
+                "--null needs the word null among the values, as in: by_customer ann null --null");
   }
   return {};
 }
@@ -499,7 +507,8 @@ CLI::App* add_find(CLI::App& app, Arguments& out, Raw& raw) {
   auto* command = app.add_subcommand(
       "find",
       "Print the records that match a query of an index\n\nGive equal values for the first fields "
-      "of the index. --from, --to and --prefix limit the next field. A value such as 5 or true "
+      "of the index. --from, --to, --through and --prefix limit the next field. A value such as 5 "
+      "or true "
       "matches the text, and also the number or truth value. To see the indexes, run: "
       "cluster-admin index list");
   add_common(*command, out, raw, true, false);
@@ -515,7 +524,10 @@ CLI::App* add_find(CLI::App& app, Arguments& out, Raw& raw) {
   };
   add_bound("--from", out.query.from, "match the values from this one on");
   add_bound("--to", out.query.to, "match the values before this one");
+  add_bound("--through", out.query.through, "match the values up to and including this one");
   add_bound("--prefix", out.query.prefix, "match the texts that begin with this text");
+  command->add_flag("--null")->description(
+      "the value null finds fields that are null or missing, instead of that text");
   command->add_option("--key", out.key, "match only the records with this partition key");
   command->add_flag("--descending", out.is_descending, "begin with the highest value");
   add_shape(*command, out, raw);

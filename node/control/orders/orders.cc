@@ -70,6 +70,16 @@ Result<void> adopt_redis(EpochContents& next, const topology::AdoptRedis& order,
   return {};
 }
 
+/// Gives new indexes exact entries if all members know them. Otherwise removes the indexes that
+/// need them, and says why.
+Result<void> fit_indexes(std::vector<Index>& indexes, const RingView& view) {
+  auto known = check_may_use(view, wire::typed_indexes_feature);
+  for (Index& index : indexes) index.has_exact_entries = known.has_value();
+  if (known || std::ranges::all_of(indexes, &Index::is_simple)) return {};
+  std::erase_if(indexes, [](const Index& index) { return !index.is_simple(); });
+  return known;
+}
+
 }  // namespace
 
 using topology::Answer;
@@ -323,6 +333,8 @@ void Orders::carry_out(const topology::CreateBucket& order, Answered done) {
         if (!bucket.is_staging()) return fine;
         bucket.indexes.clear();
       }
+      if (auto fine = fit_indexes(bucket.indexes, *view); !fine && !bucket.is_staging())
+        return fine;
       return create_with_redis(next, std::move(bucket), *view);
     };
     propose_entry(create, std::move(then));
@@ -356,7 +368,9 @@ void Orders::carry_out(const topology::SetBucket& order, Answered done) {
 void Orders::carry_out(const topology::CreateIndex& order, Answered done) {
   const auto create = [this, order](EpochContents& next) {
     if (auto fine = check_may_use(*view_(), wire::indexes_feature); !fine) return fine;
-    return create_index(next, order.bucket, order.index);
+    std::vector<Index> indexes = {order.index};
+    if (auto fine = fit_indexes(indexes, *view_()); !fine) return fine;
+    return create_index(next, order.bucket, indexes.front());
   };
   propose_entry(create, std::move(done));
 }

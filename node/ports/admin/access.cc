@@ -42,7 +42,8 @@ constexpr std::string_view bucket_actions[] = {"create_bucket", "set_bucket", "d
 constexpr std::string_view shown_fields =
     " action address bucket by change compression durability evict feed_s fields hash id kind lost "
     "max_bytes max_bytes_per_second max_requests_per_second member name names node partition "
-    "prefix r redis_database redis_layout replicas resolver role site sloppy target terms "
+    "prefix r redis_database redis_layout replicas resolver role same_element site sloppy target "
+    "terms "
     "time_to_live_s version w weight what zone ";
 
 bool is_public(const HttpRequest& request) {
@@ -95,7 +96,8 @@ void add_fields(accounts::Audit::Entry& entry, const std::string& body) {
     std::string text = "(hidden)";
     if (value.is_string() && is_listed) text = value.get<std::string>();
     const auto is_text = [](const Json& each) { return each.is_string(); };
-    if (key == "fields" && value.is_array() && std::all_of(value.begin(), value.end(), is_text))
+    if ((key == "fields" || key == "types") && value.is_array() &&
+        std::all_of(value.begin(), value.end(), is_text))
       text = value.dump();
     if ((value.is_number() || value.is_boolean()) && key != "password" && key != "secret")
       text = value.dump();

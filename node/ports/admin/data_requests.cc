@@ -113,6 +113,9 @@ Json bucket_entry(const Bucket& bucket, const RingView& view) {
   out["sloppy"] = bucket.sloppy;
   for (const Index& index : bucket.indexes) {
     out["indexes"].push_back({{"name", index.name}, {"fields", index.fields}});
+    for (const FieldType type : index.types) {
+      out["indexes"].back()["types"].push_back(field_type_names.at(std::to_underlying(type)));
+    }
   }
   return out;
 }

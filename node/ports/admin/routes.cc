@@ -164,7 +164,7 @@ HttpAnswer bucket_sizes(const NodeStatus& status, const HttpRequest&, const Sour
   return {.body = buckets_document(*reports)};
 }
 
-HttpAnswer all_indexes(const NodeStatus& status, const HttpRequest&, const Source& source) {
+HttpAnswer all_indexes(const NodeStatus& status, const HttpRequest& request, const Source& source) {
   const auto reports = source.activity();
   if (!reports) return refusal(reports.error());
   const Epoch& epoch = *status.view->epoch;
@@ -173,7 +173,7 @@ HttpAnswer all_indexes(const NodeStatus& status, const HttpRequest&, const Sourc
     return refusal({.code = ErrorCode::unavailable,
                     .message = "no member reports its indexes now; see `cluster-admin status`"});
   }
-  return {.body = indexes_document(epoch, *reports)};
+  return {.body = indexes_document(epoch, *reports, request.may_read)};
 }
 
 HttpAnswer config(const NodeStatus& status, const HttpRequest&, const Source&) {

@@ -21,7 +21,7 @@ constexpr Route all_routes[] = {
      "key from to prefix key_encoding r w sloppy durability"},
     {"GET", "/v1/buckets/{bucket}/indexes", list_indexes},
     {"GET", index_path, run_query,
-     "value from to prefix key key_encoding descending only limit cursor r"},
+     "value null from to through prefix key key_encoding descending only limit cursor r"},
     {"POST", index_path, run_query, "key key_encoding descending only limit cursor r", Body::json},
     {"POST", "/v1/buckets/{bucket}/batch", run_batch, "r w sloppy durability", Body::json},
     {"POST", "/v1/buckets/{bucket}/transaction", run_transaction, "", Body::json},

@@ -66,6 +66,14 @@ void RateLimits::Limited::fill(Instant now) {
   }
 }
 
+void RateLimits::Limited::take_grant(const Rate& granted, const Rate& demand, Instant now) {
+  fill(now);
+  grant = granted;
+  for (std::size_t kind = 0; kind < limit.size(); ++kind) {
+    if (demand.at(kind) >= limit.at(kind)) full_grant.at(kind) = granted.at(kind);
+  }
+}
+
 /// Returns the grant that a shard assumes until it has asked for one and got an answer.
 Rate RateLimits::idle_grant(const Rate& limit) const {
   return {limit[0] / static_cast<double>(shards_), limit[1] / static_cast<double>(shards_)};
@@ -77,6 +85,7 @@ Result<void> RateLimits::admit(const Bucket& bucket, double requests, std::size_
   if (const Rate limit = max_rate_of(bucket); limit != limited.limit) {
     limited.limit = limit;
     limited.grant = idle_grant(limit);
+    limited.full_grant = {};
     limited.tokens = {saved_most(limited.grant[0]), saved_most(limited.grant[1])};
   }
   limited.fill(now);
@@ -86,13 +95,21 @@ Result<void> RateLimits::admit(const Bucket& bucket, double requests, std::size_
     limited.is_short.at(kind) = 1;
     ++limited.refused;
     limited.held_until = now + limits::held_back_memory;
-    // A small grant is about to grow, so estimate the wait from at least the idle grant.
-    const double grant = std::max(limited.grant.at(kind), idle_grant(limited.limit).at(kind));
-    return std::unexpected(
-        over_the_rate(bucket, kind, (tokens_awaited.at(kind) - limited.tokens.at(kind)) / grant));
+    return std::unexpected(over_the_rate(bucket, kind, wait_for(limited, kind, now)));
   }
   charge(bucket.id, requests, bytes);
   return {};
+}
+
+double RateLimits::wait_for(const Limited& limited, std::size_t kind, Instant now) const {
+  const double lacking = tokens_awaited.at(kind) - limited.tokens.at(kind);
+  // The next report asks for the whole limit. The shard gets it, unless others need a part.
+  const double known = limited.full_grant.at(kind);
+  const double later = known != 0 ? known : limited.limit.at(kind);
+  const double until_report = RealSeconds(std::max(asked_ + period() - now, Duration())).count();
+  const double before = until_report * limited.grant.at(kind);
+  return lacking <= before ? lacking / limited.grant.at(kind)
+                           : until_report + (lacking - before) / later;
 }
 
 void RateLimits::charge(BucketId bucket, double requests, std::size_t bytes) {
@@ -103,6 +120,15 @@ void RateLimits::charge(BucketId bucket, double requests, std::size_t bytes) {
     found->second.tokens.at(kind) -= taken.at(kind);
     found->second.used.at(kind) += taken.at(kind);
   }
+}
+
+bool RateLimits::is_in_debt(BucketId bucket) {
+  const auto found = limited_.find(bucket);
+  if (found == limited_.end()) return false;
+  Limited& limited = found->second;
+  limited.fill(clock_.now());
+  return (limited.limit[0] != 0 && limited.tokens[0] < 0) ||
+         (limited.limit[1] != 0 && limited.tokens[1] < 0);
 }
 
 Duration RateLimits::period() const {
@@ -126,7 +152,9 @@ void RateLimits::ask() {
     }
     limited.used = limited.is_short = {};
     limited.is_active = demands.contains(id);
-    if (!limited.is_active) limited.grant = idle_grant(limited.limit);
+    if (limited.is_active) continue;
+    limited.grant = idle_grant(limited.limit);
+    limited.full_grant = {};
   }
   if (demands.empty()) return;
   alarm_.set(now + period());
@@ -141,12 +169,13 @@ void RateLimits::ask() {
   // If no answer comes, the shard keeps its last grants.
   (void)calls_.ask(
       {node, ShardIndex{0}}, {.topic = ShardCalls::Topic::rates, .words = {name, encoded}},
-      4 * period(), [this](const Result<BytesView>& reply) {
+      4 * period(), [this, demands](const Result<BytesView>& reply) {
         for (const auto& [id, grant] : decode_rates(reply.value_or("")).value_or(Rates())) {
           const auto found = limited_.find(id);
           if (found == limited_.end() || !found->second.is_active) continue;
-          found->second.fill(clock_.now());
-          found->second.grant = grant;
+          const auto asked = demands.find(id);
+          found->second.take_grant(grant, asked == demands.end() ? Rate() : asked->second,
+                                   clock_.now());
         }
       });
 }

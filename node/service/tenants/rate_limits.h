@@ -30,6 +30,9 @@ class RateLimits {
   /// admit() refuses the next requests.
   void charge(BucketId bucket, double requests, std::size_t bytes);
 
+  /// Returns true if charges have taken more tokens than the bucket had.
+  [[nodiscard]] bool is_in_debt(BucketId bucket);
+
   /// Adds this shard's counts to `all`.
   void report(std::map<BucketId, HeldBack>& all) const;
 
@@ -37,6 +40,7 @@ class RateLimits {
   struct Limited {
     Rate limit = {};
     Rate grant = {};
+    Rate full_grant = {};  // the last grant for a demand of the whole limit; 0 if there is none
     Rate tokens = {};
     Instant filled;
     Rate used = {};          // since the last report
@@ -46,10 +50,13 @@ class RateLimits {
     Instant held_until = Instant::min();
 
     void fill(Instant now);
+    void take_grant(const Rate& granted, const Rate& demand, Instant now);
   };
 
   [[nodiscard]] Rate idle_grant(const Rate& limit) const;
   [[nodiscard]] Duration period() const;
+  /// Returns the seconds until the shard has the tokens for which a refused client waits.
+  [[nodiscard]] double wait_for(const Limited& limited, std::size_t kind, Instant now) const;
   void ask();
   [[nodiscard]] Bytes answer(const ShardCalls::Message& message);
 

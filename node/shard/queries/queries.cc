@@ -7,7 +7,9 @@
 
 #include "base/planted.h"
 #include "base/wire/codec.h"
+#include "base/wire/feature_bits.h"
 #include "base/wire/stretched.h"
+#include "node/common/features.h"
 #include "node/index/query.h"
 #include "ring/indexes/definitions.h"
 #include "ring/sites.h"
@@ -56,6 +58,7 @@ struct Queries::Running {
   std::size_t gets = 0;  // in flight
   std::optional<Error> error = {};
   bool is_weak = false;
+  bool is_over_rate = false;  // the gets have used up the bucket's rate, so the page ends
   // The rest is for a session.
   Bytes demand = {};
   std::optional<coordinator::Floors> floors = {};
@@ -76,6 +79,8 @@ Queries::~Queries() = default;
 
 void Queries::set_view(std::shared_ptr<const RingView> view) {
   epoch_ = view->epoch;
+  finds_null_ = epoch_uses(epoch_->contents(), wire::typed_indexes_feature) ||
+                all_members_know(epoch_->members(), *view, wire::typed_indexes_feature);
   gatherer_.set_view(std::move(view));
 }
 
@@ -107,9 +112,13 @@ Result<index::Query> Queries::admit(const wire::Find& find) {
   if (auto fine = check_value_sizes(find); !fine) return std::unexpected(fine.error());
   if (auto own = session::check_cluster(find.session, epoch_->cluster()); !own)
     return std::unexpected(own.error());
-  auto query = index::Query::make(find, *bucket, **index, json_);
-  json_.release();
+  auto query = index::Query::make(find, *bucket, **index);
   if (!query) return query;
+  if (query->asks_for_null() && !finds_null_) {
+    return fail(ErrorCode::refused,
+                "a query can ask for null only when all members run a version later than 0.4, and "
+                "none holds the upgrade back");
+  }
   if (running_.size() >= limits::queries_a_shard) {
     return std::unexpected(Error{.code = ErrorCode::overloaded,
                                  .message = "this node has too many queries in progress",
@@ -201,9 +210,14 @@ void Queries::gather(std::uint64_t id) {
     return finish(id, Error{.code = ErrorCode::invalid_argument,
                             .message = "the index " + index.name + " was dropped"});
   }
+  if (running.is_over_rate && running.query.has_advanced()) return finish(id);
   service_.admission().shares().work_for(running.bucket);
   wire::IndexScan scan = running.query.scan();
   scan.for_session = running.floors.has_value();
+  const coordinator::Now time = service_.now();
+  if (time.is_clock_verified && time.is_clock_agreed) {
+    scan.now_ms = coordinator::milliseconds_of(std::min(time.wall, time.trusted_until));
+  }
   if (running.needs_unexcused)
     running.floors->set_standing({.ring = epoch_->sum_of_configurations()});
   gatherer_.gather(
@@ -269,6 +283,10 @@ void Queries::get_records(std::uint64_t id) {
         lifeline_.guard([this, id, place](const auto& reply) { on_record(id, place, reply); }));
   }
   if (running.gets > 0) return;
+  if (const Bucket* bucket = epoch_->bucket(running.bucket)) {
+    const double requests = static_cast<double>(running.next_key) / limits::query_records_a_request;
+    running.is_over_rate = !service_.admission().charge_query(*bucket, requests);
+  }
   if (running.error) return finish(id, std::move(running.error));
   running.query.end_round();
   gather(id);

@@ -62,7 +62,7 @@ class Queries final : public index::Finder {
   std::unique_ptr<service::LocalClient> requests_;
   Gatherer gatherer_;
   std::shared_ptr<const Epoch> epoch_;
-  index::JsonFields json_;
+  bool finds_null_ = false;  // true if all members have entries for null
   index::TermReader reader_;
   std::map<std::uint64_t, std::unique_ptr<Running>> running_;
   std::uint64_t last_id_ = 0;

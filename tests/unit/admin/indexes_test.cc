@@ -43,7 +43,11 @@ TEST_CASE("an index has the counts of one copy, and the worst state of all shard
   };
   CHECK(row(indexing(3)).dump() ==
         R"({"bucket":"default","name":"by_city","fields":["address.city","age"],"terms":"plain",)"
-        R"("state":"ready","progress":1.0,"entries":15,"bytes":500,"missing":2,"wide":0})");
+        R"("state":"ready","progress":1.0,"outdated":false,"entries":15,"bytes":500,"missing":2,)"
+        R"("wide":0,"values":0,"not_json":0,"field_values":[)"
+        R"({"other_texts":0,"number_texts":0,"time_texts":0,"unfit":0,"null":0},)"
+        R"({"other_texts":0,"number_texts":0,"time_texts":0,"unfit":0,"null":0}],)"
+        R"("exact":false,"examples":[]})");
   CHECK(row(indexing(3, State::building)).at("progress") == 0.25);
   CHECK(row(indexing(3, State::blocked)).at("state") == "blocked");
   CHECK(row(status_of(3)).at("state") == "building");
@@ -62,6 +66,34 @@ TEST_CASE("the list of indexes names silent members, and shows a dropped index")
   CHECK(view(listed({status_of(1), indexing(2, State::dropping)})).text.contains("(dropped)"));
   CHECK(view(listed({status_of(1), indexing(2)})).text.starts_with("there are no indexes"));
   CHECK_FALSE(view(listed({indexing(1, State::blocked)})).is_well);
+}
+
+TEST_CASE("only a user who may read a record sees it among the examples of an index") {
+  NodeStatus node = indexing(1);
+  node.shards[0].indexes[0].examples = {{index::Flaw::no_field, "open", "\xff"},
+                                        {index::Flaw::no_field, "secret", ""}};
+  const auto reports = reports_of({node, indexing(2), indexing(3)});
+  const auto may_read = [](std::string_view bucket, BytesView key) {
+    return bucket == "default" && key == "open";
+  };
+  const std::string document = indexes_document(*node.view->epoch, reports, may_read);
+  CHECK(!document.contains("secret"));
+  CHECK(!activity_document(node, reports, may_read, {}).contains("secret"));
+  CHECK(admin_tool::indexes_view(document, false)
+            .value()
+            .text.contains(
+                R"(no field address.city; for example "open" with the sort key "/w==" (Base64))"));
+}
+
+TEST_CASE("the list says when an index cannot answer, or lacks entries after an upgrade") {
+  const auto view = [](const NodeStatus& third) {
+    return admin_tool::indexes_view(listed({indexing(1), indexing(2), third}), false).value();
+  };
+  CHECK_FALSE(view(indexing(3, State::overfull)).is_well);
+  CHECK(view(indexing(3, State::overfull)).text.contains("Queries fail"));
+  NodeStatus upgraded = indexing(3);
+  upgraded.shards[1].indexes[0].is_outdated = true;
+  CHECK(view(upgraded).text.contains("queries may miss records"));
 }
 
 TEST_CASE("a member that is starting, or whose store has stopped, counts as silent") {

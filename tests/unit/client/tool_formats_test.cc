@@ -65,6 +65,9 @@ TEST_CASE("json lines by hand") {
   CHECK(from_json_line(R"({"value":"v","key":"\u00e9"})")->key == "\xc3\xa9");
   CHECK(to_json_line({.key = "k", .sort_key = {}, .value = "v", .expires_ms = 1796000000000}) ==
         R"({"key":"k","value":"v","expires_ms":1796000000000})");
+  CHECK(from_json_line(R"({"key":"k","expires_ms":1796000000,"value":"v"})")
+            .error()
+            .message.contains("write 1796000000000"));
   CHECK(from_json_line(R"({"key":"k","expires_ms":1796000000000,"value":"v"})")->expires_ms ==
         1796000000000);
   for (const char* wrong :

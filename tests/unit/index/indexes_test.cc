@@ -5,49 +5,11 @@
 #include <string>
 #include <vector>
 
-#include "tests/unit/index/model.h"
+#include "tests/unit/index/shop.h"
 
 namespace coterie::index::indexes_test {
 
 using namespace rig;
-
-/// One copy with a built index of the fields.
-struct Shop {
-  explicit Shop(std::vector<std::string> fields = {"."}, TermForm form = TermForm::plain)
-      : copy(with_index(epoch_of(), std::move(fields), form)) {
-    copy.finish();
-  }
-
-  /// Overwrites a record.
-  void put(BytesView name, const std::vector<Bytes>& values) {
-    const Bytes key = key_for(name);
-    truth.records[key] = version_of(key, ++writes, values);
-    copy.replace(key, truth.records[key]);
-  }
-  const Bucket& bucket() const { return copy.epoch()->buckets()[0]; }
-  Result<Found> ask(const Question& question = {}, BytesView cursor = {}) {
-    return asker.ask(bucket(), question, from_copy(copy), cursor);
-  }
-  std::size_t count(const Question& question = {}) { return ask(question).value().count; }
-  /// Returns the message of a query that must fail with this code.
-  std::string refusal(const Question& question, BytesView cursor = {},
-                      ErrorCode code = ErrorCode::invalid_argument) {
-    const auto found = ask(question, cursor);
-    REQUIRE(!found);
-    CHECK(found.error().code == code);
-    return found.error().message;
-  }
-  std::size_t keys_in(Section section) const {
-    std::map<Bytes, Bytes> all = copy.contents(Space::hints);
-    const Bytes head = prefix_of(bucket().indexes.at(0).id, section);
-    return std::erase_if(all, [&head](const auto& each) { return each.first.starts_with(head); });
-  }
-
-  Copy copy;
-  Truth truth;
-  Asker asker{truth};
-  std::uint64_t writes = 0;
-};
 
 TEST_CASE("entries and counts follow overwrites, deletes and erasures, also of large records") {
   for (const std::size_t padding : {std::size_t{0}, limits::large_value_bytes}) {
@@ -57,8 +19,10 @@ TEST_CASE("entries and counts follow overwrites, deletes and erasures, also of l
       for (const auto& [key, value] : store.copy.contents(Space::hints)) {
         if (key[prefix_bytes - 1] == 'e') bytes += key.size() + value.size() + entry_overhead_bytes;
       }
+      const std::int64_t values = entries + missing > 0 ? 1 : 0;
       return store.keys_in(Section::entries) == static_cast<std::size_t>(entries) &&
-             store.copy.counts() == Counts{entries, static_cast<std::int64_t>(bytes), missing, 0};
+             store.copy.counts() ==
+                 Counts{entries, static_cast<std::int64_t>(bytes), missing, 0, values, missing};
     };
     const Bytes spaces_after(padding, ' ');
     store.put("k", {"[1,2,2]" + spaces_after, "[2,3]"});

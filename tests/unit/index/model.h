@@ -18,8 +18,9 @@
 /// second way parses no JSON, and uses no encoded terms.
 namespace coterie::index::rig {
 
-/// The alternatives are in the order of the results. A long double holds each 64-bit integer.
-using Scalar = std::variant<bool, long double, Bytes>;
+/// The alternatives are in the order of the results, and the first is null. A long double holds
+/// each 64-bit integer.
+using Scalar = std::variant<std::monostate, bool, long double, Bytes>;
 using Fields = std::map<std::string, std::vector<Scalar>>;
 
 /// A value of a query, and the values that it stands for.
@@ -41,6 +42,10 @@ inline Value truth_value(bool truth) {
   return {wire::TermType::truth, truth ? "true" : "false", {Scalar(truth)}};
 }
 
+inline Value null_value() {
+  return {wire::TermType::null, "", {Scalar()}};
+}
+
 struct Question {
   std::vector<Value> equal = {};
   std::optional<Value> from = {};
@@ -51,6 +56,8 @@ struct Question {
   bool descends = false;
   wire::RangeShape shape = wire::RangeShape::records;
   std::size_t rounds = SIZE_MAX;  ///< the time of a page runs out after so many rounds
+  bool includes_to = false;
+  std::uint64_t now_ms = 0;
 
   /// The result points into this object.
   [[nodiscard]] wire::Find find(BytesView cursor = {}) const {
@@ -60,7 +67,8 @@ struct Question {
                    .cursor = cursor,
                    .limit_records = limit,
                    .descends = descends,
-                   .shape = shape};
+                   .shape = shape,
+                   .includes_to = includes_to};
     for (const Value& each : equal) out.equal.push_back(each.view());
     if (from) out.from = from->view();
     if (to) out.to = to->view();
@@ -76,8 +84,11 @@ struct Question {
     };
     if (field < equal.size()) return holds(equal[field], std::equal_to<>());
     if (field > equal.size()) return true;
+    if (value == Scalar()) return field > 0 && !from && !to && !prefix;
+    const bool is_end = includes_to && to && holds(*to, std::equal_to<>());
     const Bytes* text = std::get_if<Bytes>(&value);
-    return (!from || holds(*from, std::greater_equal<>())) && (!to || holds(*to, std::less<>())) &&
+    return (!from || holds(*from, std::greater_equal<>())) &&
+           (!to || is_end || holds(*to, std::less<>())) &&
            (!prefix || (text != nullptr && text->starts_with(prefix->text)));
   }
 };
@@ -88,6 +99,8 @@ struct Found {
   std::string rows = {};  ///< each has the key, and a hash of the context and the values
   std::size_t pages = 0;
   Bytes cursor = {};
+  std::size_t rounds = 0;
+  std::size_t gets = 0;
 
   void add(const wire::ScanEntry& entry) {
     std::uint64_t hash = hash64(entry.context);
@@ -139,6 +152,9 @@ struct Truth {
     std::vector<Scalar> out;
     for (const std::string& name : definition.fields) {
       std::vector<Scalar>& all = fields[name];
+      // A null counts only in a field without other values.
+      const bool has_null = std::erase(all, Scalar()) > 0;
+      if (all.empty() && (has_null || !out.empty())) all.emplace_back();
       std::erase_if(all, [&](const Scalar& each) { return !question.allows(out.size(), each); });
       if (all.empty()) return {};
       std::sort(all.begin(), all.end());
@@ -200,7 +216,7 @@ class Asker {
   /// Adds the page at `out.cursor` to `out`.
   Result<void> next_page(const Bucket& bucket, const Question& question, const Gather& gather,
                          Found& out) {
-    auto query = Query::make(question.find(out.cursor), bucket, bucket.indexes.at(0), json_);
+    auto query = Query::make(question.find(out.cursor), bucket, bucket.indexes.at(0));
     if (!query) return std::unexpected(query.error());
     for (std::size_t round = 0; !query->is_complete(); ++round) {
       if (round >= question.rounds && query->has_advanced()) break;
@@ -208,11 +224,14 @@ class Asker {
       wire::IndexScan scan = query->scan();
       scan.has_token = !question.partition_key.empty();
       scan.token = hash64(question.partition_key);
+      scan.now_ms = question.now_ms;
+      ++out.rounds;
       auto candidates = gather(scan);
       if (!candidates) return std::unexpected(candidates.error());
       const auto keys = query->choose(*std::move(candidates));
       if (!keys) return std::unexpected(keys.error());
       if (!*keys) continue;
+      out.gets += (*keys)->size();
       for (const Bytes& key : **keys)
         query->on_record(key, truth_.get(bucket, key, room_), reader_);
       query->end_round();
@@ -245,7 +264,6 @@ class Asker {
   static constexpr std::size_t rounds_most = 5000;
 
   const Truth& truth_;
-  JsonFields json_;
   TermReader reader_;
   Bytes room_;
 };

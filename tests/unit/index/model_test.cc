@@ -17,7 +17,8 @@ using namespace rig;
 /// Returns a few values, so that records often have equal ones. The long texts end near the byte
 /// at which an entry cuts its term, or differ only after it.
 std::vector<Value> drawn_values(Random& random) {
-  std::vector<Value> all = {truth_value(false), truth_value(true), text_value(Bytes("a\0b", 3))};
+  std::vector<Value> all = {truth_value(false), truth_value(true), null_value(),
+                            text_value(Bytes("a\0b", 3))};
   for (const char* json : {"1", "1.0", "1e0", "-0", "2.5", "-3", "40", "9007199254740992",
                            "9007199254740993", "18446744073709551615"}) {
     all.push_back(number_value(json));
@@ -32,6 +33,7 @@ std::vector<Value> drawn_values(Random& random) {
 }
 
 Bytes json_of(const Value& value) {
+  if (value.type == wire::TermType::null) return "null";
   if (value.type != wire::TermType::text) return value.text;
   Bytes out = "\"";
   for (const char byte : value.text) out += byte == '\0' ? Bytes("\\u0000") : Bytes(1, byte);
@@ -132,7 +134,8 @@ class Cluster {
     } else {
       const bool is_wide = random_.chance(0.04);
       json = "{\"a\":" + drawn_json(fields["a"], is_wide);
-      json += ",\"b\":" + drawn_json(fields["b"], is_wide);
+      if (is_wide || random_.chance(0.8)) json += ",\"b\":" + drawn_json(fields["b"], is_wide);
+      if (random_.chance(0.2)) json += R"(,"odd":[NaN,"\ud83d",1e999])";
       json += ",\"n\":{\"c\":" + drawn_json(fields["n.c"], false) + "}}";
     }
     if (random_.chance(0.2)) json.append(limits::large_value_bytes, ' ');
@@ -159,6 +162,7 @@ class Cluster {
   }
 
   static Value as_word(const Value& value) {
+    if (value.type == wire::TermType::null) return value;
     Value out{wire::TermType::word, value.text, {Scalar(value.text)}};
     if (value.type != wire::TermType::text) out.meanings.push_back(value.meanings.front());
     if (value.text == "1") out.meanings.emplace_back(1.0L);
@@ -180,7 +184,8 @@ class Cluster {
     while (out.equal.size() < equal) out.equal.push_back(stated(any_value()));
     const Value& one = any_value();
     const Value& other = any_value();
-    if (equal < fields) {
+    if (equal < fields && one.type != wire::TermType::null) {
+      out.includes_to = random_.chance(0.4);
       if (random_.chance(0.3)) out.from = stated(one);
       if (random_.chance(0.5) && other.type == one.type) out.to = stated(other);
       if (random_.chance(0.3) && one.type == wire::TermType::text) {

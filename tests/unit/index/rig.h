@@ -37,13 +37,18 @@ inline SharedEpoch epoch_of(Resolver resolver = Resolver::siblings) {
   return shared(std::move(contents));
 }
 
-/// Returns the next epoch, in which the first bucket has the index "by".
-inline SharedEpoch with_index(const SharedEpoch& epoch, std::vector<std::string> fields,
-                              TermForm form = TermForm::plain) {
+/// Returns the next epoch, in which the first bucket has this index under the name "by".
+inline SharedEpoch with_definition(const SharedEpoch& epoch, Index added) {
   EpochContents next = transition::following(*epoch);
-  const Index added{.name = "by", .fields = std::move(fields), .form = form};
+  added.name = "by";
   check(create_index(next, next.buckets[0].name, added).has_value(), "the index is valid");
   return shared(std::move(next));
+}
+
+inline SharedEpoch with_index(const SharedEpoch& epoch, std::vector<std::string> fields,
+                              TermForm form = TermForm::plain) {
+  return with_definition(
+      epoch, {.name = "by", .fields = std::move(fields), .form = form, .has_exact_entries = true});
 }
 
 inline SharedEpoch without_index(const SharedEpoch& epoch) {

@@ -95,14 +95,92 @@ TEST_CASE("each way to write a number gives the same term, and 64-bit integers s
   CHECK(values_at("18446744073709551615") == Values{encode_number(std::uint64_t{UINT64_MAX})});
 }
 
-TEST_CASE("an integer beyond 64 bits is rounded, and the other fields keep their terms") {
-  const std::string digits = "100000000000000000000";
-  const std::string json =
-      R"({"t":"\")" + digits + R"(","n":[)" + digits + ",-9223372036854775809,7]}";
-  const Values numbers = {encode_number(1e20), whole(INT64_MIN), whole(7)};
-  CHECK(values_at(json, "n") == numbers);
-  CHECK(values_at(json, "t") == Values{encode_text('"' + digits)});
-  CHECK(values_at("18446744073709551616") == Values{encode_number(std::ldexp(1.0, 64))});
+TEST_CASE("integers of any length sort exactly, also among doubles") {
+  const std::string huge = "1" + std::string(400, '0');
+  const std::vector<std::string> rising = {"0.5",
+                                           "9223372036854775807",
+                                           "9223372036854775808",
+                                           "9223372036854775809",
+                                           "18446744073709551615",
+                                           "18446744073709551616",
+                                           "18446744073709551617",
+                                           "89490200001234567001",
+                                           "89490200001234567002",
+                                           "99999999999999999999",
+                                           "1e20",
+                                           "100000000000000000001",
+                                           "1e23",
+                                           "100000000000000000000000",
+                                           "1.1e23",
+                                           "1.7976931348623157e308",
+                                           huge,
+                                           huge + "0",
+                                           "1e999"};
+  Values all = {whole(0)};
+  for (const std::string& text : rising) {
+    all.push_back(values_at(text).at(0));
+    all.insert(all.begin(), values_at("-" + text).at(0));
+  }
+  for (std::size_t i = 1; i < all.size(); ++i) {
+    CAPTURE(i);
+    REQUIRE(all[i - 1] < all[i]);
+    CHECK(!all[i].starts_with(all[i - 1]));
+    CHECK(rounded(all[i - 1]) <= rounded(all[i]));
+    CHECK(rounded(all[i - 1]) < end_of_rounded(all[i]));
+  }
+  CHECK(values_at("[100000000000000000000,1e20]") == Values(2, encode_number(1e20)));
+  CHECK(values_at("[1e-999,-1e-999,0.0e999]") == Values(3, whole(0)));
+  CHECK(values_at("18446744073709551617").at(0) ==
+        Bytes("\2\xc3\xf0\0\0\0\0\0\0\xff\xff\0\0\0\x14", 15) + "18446744073709551617");
+}
+
+TEST_CASE("the entries of 0.4 have the nearest double of a long integer") {
+  CHECK(rounded(values_at("99999999999999999999").at(0)) == encode_number(1e20));
+  CHECK(rounded(values_at("-9223372036854775809").at(0)) == whole(INT64_MIN));
+  CHECK(rounded(whole(INT64_MAX)) == whole(INT64_MAX));
+}
+
+TEST_CASE("something odd in one field hides no other field") {
+  const std::string deep = std::string(500'000, '[') + std::string(500'000, ']');
+  const Values odd = {"NaN",
+                      "Infinity",
+                      "-Infinity",
+                      "undefined",
+                      "1e999",
+                      "01",
+                      "1.",
+                      R"("\ud83d")",
+                      R"("\ude00\u12\x41\\")",
+                      "\"\xff\t\n\"",
+                      std::string(999, '9'),
+                      deep};
+  for (const Bytes& each : odd) {
+    CHECK(values_at(R"({"a":1,"odd":)" + each + R"(,"a":[7]})", "a") == Values{whole(7)});
+  }
+  CHECK(values_at(std::string(500'000, '[') + "7" + std::string(500'000, ']')) == Values{whole(7)});
+  CHECK(values_at("[NaN,-Infinity]") == Values{encode_number(-HUGE_VAL)});
+}
+
+TEST_CASE("escapes stand for their characters") {
+  CHECK(values_at(R"("\"\\\/\b\f\n\r\t")") == Values{encode_text("\"\\/\b\f\n\r\t")});
+  CHECK(values_at(R"("\u0041\u00E4\u20ac\ud83d\ude00")") ==
+        Values{encode_text("A\xc3\xa4\xe2\x82\xac\xf0\x9f\x98\x80")});
+  CHECK(values_at(R"("\ud83d\u0041")") == Values{encode_text("\xed\xa0\xbd"
+                                                             "A")});
+  CHECK(values_at(R"({"\u0061":1})", "a") == Values{whole(1)});
+}
+
+TEST_CASE("a path may have periods in its names, and positions in arrays") {
+  CHECK(values_at(R"({"log.level":1,"log.levels":2,"log":3})", "log.level") == Values{whole(1)});
+  CHECK(values_at(R"({"a.b":{"c":1},"a":{"b.c":2,"b":{"c":3}}})", "a.b.c") ==
+        Values{whole(1), whole(2), whole(3)});
+  CHECK(values_at(R"({"p":[7,8,9]})", "p.1") == Values{whole(8)});
+  CHECK(values_at(R"({"p":[[1,2],[3,4]]})", "p.1.0") == Values{whole(3)});
+  CHECK(values_at(R"({"l":[{"p":[1,2]},{"p":[3,4]}]})", "l.p.1") == Values{whole(2), whole(4)});
+  CHECK(values_at(R"({"l":[{"s":1},{"s":2}]})", "l.1.s") == Values{whole(2)});
+  CHECK(values_at(R"({"l":[{"1":5},{"1":6}]})", "l.1") == Values{whole(5), whole(6)});
+  for (const char* path : {"p.3", "p.01", "p.-1"})
+    CHECK(values_at(R"({"p":[7,8,9]})", path).empty());
 }
 
 TEST_CASE("a path leads through objects and arrays") {
@@ -121,7 +199,9 @@ TEST_CASE("a path leads through objects and arrays") {
 
 TEST_CASE("a value that is not JSON has no fields, also after one that has some") {
   JsonFields fields;
-  const Values wrong = {"", "word", "[1", "[1] 2", "[01]", "[NaN]", "\"\xff\"", Bytes(9999, '[')};
+  const Values wrong = {
+      "",      "word",    "[1",      "[1] 2", "[1 2]",         "[1,]",          "[1}",
+      "{1:2}", "{\"a\"}", "\"a\\\"", "01",    Bytes("1\0", 2), Bytes(9999, '[')};
   for (const Bytes& value : wrong) {
     REQUIRE(fields.parse("[1]"));
     CHECK(!fields.parse(value));
@@ -158,9 +238,15 @@ TEST_CASE("stored progress and term lists come back, and each flipped bit is not
                           .name = "by",
                           .phase = Phase::building,
                           .next_key = "next",
-                          .counts = {1, 2, -3, 4},
-                          .passed = {5, 6, 7, 8}};
-  const Terms terms{.all = {"", "term"}, .has_value = true};
+                          .counts = {1, 2, -3, 4, 9, 10, {{{0, 11}, {}, {}, {0, 0, 0, 0, 12}}}},
+                          .passed = {5, 6, 7, 8},
+                          .is_outdated = true,
+                          .examples = {{Flaw::unfit, "key", "sort"}}};
+  const Terms terms{.all = {"", "term"},
+                    .has_value = true,
+                    .is_json = false,
+                    .contents = {Content::text, Content::unfit},
+                    .expires_ms = 9};
   const auto flipped = [](Bytes bytes, std::size_t bit) {
     char& byte = bytes[bit / 8 % bytes.size()];
     byte = static_cast<char>(byte ^ (1 << bit % 8));

@@ -203,9 +203,36 @@ TEST_CASE("golden bytes of an index, which alone needs the format 13") {
   for (const std::size_t place : {std::size_t{0}, body.find("\2by") + 3}) {
     Bytes newer = body;
     newer[place] = static_cast<char>(newer[place] +
-                                     (place == 0 ? 2 : 1));  // the format, or the form of the terms
+                                     (place == 0 ? 3 : 1));  // the format, or the form of the terms
     CHECK(decode_epoch(sealed(newer)).error().code == ErrorCode::unsupported_version);
   }
+  for (std::size_t bit = 0; bit < body.size() * 8; ++bit) {
+    Bytes flipped = body;
+    flipped[bit / 8] = static_cast<char>(flipped[bit / 8] ^ (1 << (bit % 8)));
+    REQUIRE(refused_or_canonical(sealed(flipped)));
+  }
+}
+
+TEST_CASE("golden bytes of an index with exact entries, which alone needs the format 15") {
+  EpochContents contents = first_epoch(birth_of(3))->contents();
+  contents.buckets = {{.id = BucketId{1}, .name = "shop"}};
+  contents.buckets[0].indexes = {{.id = 2,
+                                  .name = "by",
+                                  .fields = {"a.b", "a.c"},
+                                  .types = {FieldType::time, FieldType::nocase},
+                                  .same_element = "a",
+                                  .has_exact_entries = true}};
+  const Epoch epoch = *Epoch::make(contents);
+  CHECK(decode_epoch(encode_epoch(epoch)) == epoch);
+  const Bytes body = body_of(epoch);
+  CHECK(hex_of(body).starts_with("0f00"));
+  CHECK(
+      hex_of(body).contains("026279"
+                            "00"
+                            "0203612e6203612e63"
+                            "01"
+                            "020203"
+                            "0161"));
   for (std::size_t bit = 0; bit < body.size() * 8; ++bit) {
     Bytes flipped = body;
     flipped[bit / 8] = static_cast<char>(flipped[bit / 8] ^ (1 << (bit % 8)));

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/limits/index_limits.h"
-#include "ring/index.h"
+#include "tools/cluster_admin/views/index_views.h"
 #include "tools/cluster_admin/views/json.h"
 
 namespace coterie::admin_tool {
@@ -31,14 +31,11 @@ Json BucketsByName::indexes_of(const std::string& name) const {
 }
 
 std::string index_words(const Json& index) {
-  std::string fields;
-  for (const Json& each : index.at("fields")) {
-    fields += (fields.empty() ? "" : ", ") + each.get<std::string>();
-  }
-  const char* option = index.at("terms") == "shown" ? " with --plain-terms" : "";
-  return index.at("name").get<std::string>() + " (" +
-         (fields == whole_value_field ? "members" : fields) + ")" +
-         (is_hashed(&index) ? " with --equal-only" : option);
+  const std::string fields = index_fields_text(index);
+  const std::string options = index_options_text(index);
+  return index.at("name").get<std::string>() +
+         (fields == "(members)" ? " " + fields : " (" + fields + ")") +
+         (options.empty() ? "" : " with " + options);
 }
 
 Json indexes_after_restore(const RestoredBucket& bucket, const BucketsByName& cluster) {
@@ -55,9 +52,9 @@ Json indexes_after_restore(const RestoredBucket& bucket, const BucketsByName& cl
     if (is_hashed(entry_named(under_old_name, name)) || is_hashed(replaced)) {
       saved["terms"] = "hashed";
     } else if (replaced != nullptr && replaced->at("terms") == "shown" &&
-               replaced->at("fields") == saved["fields"]) {
+               has_same_fields(*replaced, saved)) {
       saved["terms"] = "shown";
-    } else if (now != nullptr && now->at("fields") == saved["fields"]) {
+    } else if (now != nullptr && has_same_fields(*now, saved)) {
       saved["terms"] = now->at("terms");
     } else if (bucket.is_of_this_cluster && saved["terms"] == "shown") {
       saved["terms"] = "plain";
@@ -88,7 +85,7 @@ std::vector<std::string> index_changes(const RestoredBucket& bucket, const Bucke
 }
 
 bool has_same_entries(const Json& index, const Json& other) {
-  return index.at("fields") == other.at("fields") && is_hashed(&index) == is_hashed(&other);
+  return has_same_fields(index, other) && is_hashed(&index) == is_hashed(&other);
 }
 
 void warn_of_lost_indexes(const Options& options, const std::string& before,
@@ -105,7 +102,7 @@ void warn_of_lost_indexes(const Options& options, const std::string& before,
     for (const Json& each : former_buckets.indexes_of(name)) {
       const auto is_same = [&each](const Json& other) {
         // Only a hashed index answers fewer queries than the other forms.
-        return other.at("name") == each.at("name") && other.at("fields") == each.at("fields") &&
+        return other.at("name") == each.at("name") && has_same_fields(other, each) &&
                (other.at("terms") != "hashed" || each.at("terms") == "hashed");
       };
       if (std::any_of(kept.begin(), kept.end(), is_same)) continue;

@@ -404,7 +404,7 @@ class BucketRestore : public RestoreSteps {
       const Json indexes = buckets_[i].value("indexes", Json::array());
       if (staged->value("indexes", Json::array()).size() < indexes.size()) {
         complain(options_, exit_well,
-                 "not all members know indexes. After their upgrade, run `cluster-admin index "
+                 "not all members know such indexes. After their upgrade, run `cluster-admin index "
                  "create` for these indexes of the bucket " +
                      names_[i] + ": " + indexes.dump());
       }

@@ -10,6 +10,7 @@
 #include "tools/cluster_admin/commands.h"
 #include "tools/cluster_admin/commands/bucket_command.h"
 #include "tools/cluster_admin/commands/waiting.h"
+#include "tools/cluster_admin/views/index_views.h"
 #include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/table.h"
 
@@ -24,6 +25,7 @@ struct IndexOptions {
   std::string bucket;
   std::string name;
   std::vector<std::string> fields;
+  std::string same_element;
   bool has_members = false;
   bool is_equal_only = false;
   bool shows_terms = false;
@@ -32,11 +34,6 @@ struct IndexOptions {
   bool waits = false;
   bool is_sure = false;
 };
-
-std::string index_title(const Json& row) {
-  return "index " + row.at("name").get<std::string>() + " of bucket " +
-         row.at("bucket").get<std::string>();
-}
 
 std::string blocked_index_advice(const Json& row) {
   return index_title(row) +
@@ -48,26 +45,18 @@ std::string blocked_index_advice(const Json& row) {
 Cell index_state_cell(const Json& row) {
   const std::string state = row.at("state").get<std::string>();
   if (state == "ready") return {state, Color::good};
-  if (state != "building") return {state, state == "blocked" ? Color::bad : Color::faint};
+  if (state != "building") return {state, state == "dropping" ? Color::faint : Color::bad};
   const double percent = std::floor(row.at("progress").get<double>() * 100);
   return {state + " " + with_digits(percent, 0) + " %", Color::warning};
 }
 
 std::vector<Cell> index_cells(const Json& row) {
-  std::string paths;
-  for (const std::string& path : row.at("fields").get<std::vector<std::string>>()) {
-    paths += paths.empty() ? "" : ", ";
-    paths += path == whole_value_field ? std::string("(members)") : path;
-  }
   const std::string name = row.at("name").get<std::string>();
-  const std::string terms = row.at("terms").get<std::string>();
   const std::uint64_t wide = number(row, "wide");
   return {{row.at("bucket").get<std::string>()},
           {name.empty() ? std::string("(dropped)") : name},
-          {paths},
-          {terms == "hashed"  ? "--equal-only"
-           : terms == "shown" ? "--plain-terms"
-                              : ""},
+          {index_fields_text(row)},
+          {index_options_text(row)},
           index_state_cell(row),
           {with_commas(number(row, "entries"))},
           {bytes_text(number(row, "bytes"))},
@@ -149,6 +138,47 @@ int confirm_growth(const Options& options, const IndexOptions& own) {
       options, {.warning = warning, .verb = "create", .thing = "index", .name = own.name});
 }
 
+/// Adds a --field to the order. A path may have colons, so only the name of a type counts as one.
+void add_index_field(Json& order, const std::string& field) {
+  const std::size_t colon = field.rfind(':');
+  const std::string suffix = colon == std::string::npos ? "" : field.substr(colon + 1);
+  const bool has_type = std::ranges::count(field_type_names, suffix) > 0;
+  order["fields"].push_back(has_type ? field.substr(0, colon) : field);
+  order["types"].push_back(has_type ? suffix : "any");
+}
+
+Json index_order_of(const IndexOptions& own) {
+  Json order = {{"bucket", own.bucket},
+                {"name", own.name},
+                {"fields", Json::array()},
+                {"types", Json::array()}};
+  for (const std::string& field : own.fields) add_index_field(order, field);
+  if (own.has_members) add_index_field(order, std::string(whole_value_field));
+  // Older nodes refuse the settings that they do not know.
+  const Json& types = order["types"];
+  if (std::all_of(types.begin(), types.end(), [](const Json& type) { return type == "any"; }))
+    order.erase("types");
+  if (!own.same_element.empty()) order["same_element"] = own.same_element;
+  order["terms"] = own.is_equal_only ? "hashed" : own.shows_terms ? "shown" : "plain";
+  if (own.is_unique) order["unique"] = true;
+  if (own.is_full_text) order["text"] = true;
+  return order;
+}
+
+/// Warns of a field such as price:int, whose type is probably misspelt.
+void warn_of_unknown_types(const Options& options, const IndexOptions& own) {
+  for (const std::string& field : own.fields) {
+    const std::size_t colon = field.rfind(':');
+    if (colon == std::string::npos ||
+        std::ranges::count(field_type_names, field.substr(colon + 1)) > 0)
+      continue;
+    complain(options, exit_well,
+             "warning: all of " + field +
+                 " counts as the name of the field. The types are :number, :time and :nocase. To "
+                 "confirm the name, add :any");
+  }
+}
+
 int run_index_create(const Options& options, const IndexOptions& own) {
   // The node says why it has no such indexes.
   const bool is_refused = own.is_unique || own.is_full_text;
@@ -159,11 +189,8 @@ int run_index_create(const Options& options, const IndexOptions& own) {
     return usage_error(options, "--equal-only does not go with --plain-terms");
   }
   if (const int code = confirm_growth(options, own); code != exit_well) return code;
-  Json order = {{"bucket", own.bucket}, {"name", own.name}, {"fields", own.fields}};
-  if (own.has_members) order["fields"].push_back(whole_value_field);
-  order["terms"] = own.is_equal_only ? "hashed" : own.shows_terms ? "shown" : "plain";
-  if (own.is_unique) order["unique"] = true;
-  if (own.is_full_text) order["text"] = true;
+  warn_of_unknown_types(options, own);
+  const Json order = index_order_of(own);
   const auto answer = tell_indexes(options, order);
   if (!answer) return answer.error();
   if (!own.waits) {
@@ -199,11 +226,13 @@ int run_index_drop(const Options& options, const IndexOptions& own) {
 
 int run_index(const Options& options, const IndexOptions& own) {
   const bool has_create_options = !own.fields.empty() || own.has_members || own.is_equal_only ||
-                                  own.shows_terms || own.is_unique || own.is_full_text || own.waits;
+                                  own.shows_terms || own.is_unique || own.is_full_text ||
+                                  own.waits || !own.same_element.empty();
   if (has_create_options && own.action != "create") {
-    return usage_error(options,
-                       "--field, --members, --equal-only, --plain-terms, --unique, --text and "
-                       "--wait are only for index create");
+    return usage_error(
+        options,
+        "--field, --members, --same-element, --equal-only, --plain-terms, --unique, --text and "
+        "--wait are only for index create");
   }
   if (own.action.empty() || own.action == "list") {
     if (!own.name.empty()) return usage_error(options, "index list takes a BUCKET, but no NAME");
@@ -224,7 +253,12 @@ void declare_index(OptionList& list, IndexOptions& own) {
   list.add("NAME", own.name, "name of the index to create or drop");
   list.add("--field", own.fields,
            "a field of JSON values, such as address.city, or a text field of maps. Repeat it for "
-           "up to four fields; a query gives their values in this order",
+           "up to four fields; a query gives their values in this order. Add :number, :time or "
+           ":nocase to compare the values in that way",
+           {.may_be_empty = false});
+  list.add("--same-element", own.same_element,
+           "the path of an array, such as items. The fields within it then come from the same "
+           "element, instead of from any two",
            {.may_be_empty = false});
   list.add_flag("--members", own.has_members,
                 "index the members of sets, or whole JSON values, instead of a field");
@@ -253,20 +287,24 @@ Result<Rendered> indexes_view(const std::string& document, bool use_color) {
                  {"state"},
                  {"entries", true},
                  {"size", true},
-                 {"without the field", true},
+                 {"left out", true},
                  {"too many terms", true}});
     std::string advice;
+    std::string remarks;
+    bool is_well = true;
     for (const auto& row : all.at("indexes")) {
       table.add(index_cells(row));
       if (row.at("state") == "blocked") advice += blocked_index_advice(row) + "\n";
+      if (row.at("state") != "building") remarks += index_remarks(row);
+      is_well = is_well && row.at("state") != "blocked" && row.at("state") != "overfull";
     }
     if (table.empty()) {
       return Rendered{.text =
                           "there are no indexes. To add one: cluster-admin index create "
                           "BUCKET NAME --field PATH\n"};
     }
-    return Rendered{.text = table.text(use_color) + advice + silent_index_members(all),
-                    .is_well = advice.empty()};
+    return Rendered{.text = table.text(use_color) + remarks + advice + silent_index_members(all),
+                    .is_well = is_well};
   });
 }
 
@@ -298,11 +336,13 @@ Command index_command() {
        .details =
            "An index finds the records of an eventual bucket by their content; `coterie find` "
            "queries it. The nodes build a new index in the background, while clients write. A "
-           "value without the field is stored, but no query finds it. If nodes encrypt their "
+           "value without the first field is stored, but no query finds it. If nodes encrypt their "
            "data, create needs --equal-only or --plain-terms.",
        .examples = R"(
   cluster-admin index create orders by_customer --field customer --field placed
                                               finds a customer's orders, sorted by date
+  cluster-admin index create users by_mail --field email:nocase
+                                              finds an address in upper or lower case
   cluster-admin index list orders             shows the progress and the size
   cluster-admin index drop orders by_customer asks before it erases the index)"},
       declare_index, run_index);

@@ -12,6 +12,7 @@
 #include "base/limits.h"
 #include "base/text/base64.h"
 #include "base/utf8.h"
+#include "base/wire/expiry.h"
 #include "client/values.h"
 
 namespace coterie::tool {
@@ -173,7 +174,8 @@ Result<void> take_field(FileRecord& record, const std::string& full_name, const 
       return std::unexpected(wrong("expires_ms is not a number of milliseconds since 1970"));
     }
     record.expires_ms = value.get<std::uint64_t>();
-    return {};
+    const auto fine = wire::check_expiry_unit(record.expires_ms);
+    return fine ? fine : std::unexpected(wrong(fine.error().message));
   }
   constexpr std::string_view suffix = "_base64";
   const bool is_base64 = full_name.ends_with(suffix);

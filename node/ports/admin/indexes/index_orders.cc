@@ -22,7 +22,8 @@ std::string index_order_text(const nlohmann::json& order, const char* key) {
 }
 
 Result<void> check_index_setting(const std::string& key, const nlohmann::json& value) {
-  if (key == "name" || key == "fields" || key == "terms") return {};
+  if (key == "name" || key == "fields" || key == "terms" || key == "types" || key == "same_element")
+    return {};
   if (key != "unique" && key != "text" && key != "full_text") {
     return wrong_order("an index has no setting \"" + key + "\"");
   }
@@ -35,6 +36,26 @@ Result<void> check_index_setting(const std::string& key, const nlohmann::json& v
   return wrong_order(
       "there are no full-text indexes, because an index compares whole values; store the words "
       "in an array and index that field, or feed a search engine with `coterie changes`");
+}
+
+Result<void> read_index_options(const nlohmann::json& object, Index& out) {
+  out.same_element = index_order_text(object, "same_element");
+  if (out.same_element.empty() && !object.value("same_element", nlohmann::json()).is_null()) {
+    return wrong_order(R"("same_element" should be the path of an array, such as "items")");
+  }
+  const nlohmann::json types = object.value("types", nlohmann::json());
+  if (types.is_null()) return {};
+  for (const auto& each : types) {
+    const auto type =
+        std::ranges::find(field_type_names, each.is_string() ? each.get<std::string>() : "");
+    if (type == field_type_names.end()) break;
+    out.types.push_back(static_cast<FieldType>(type - field_type_names.begin()));
+  }
+  if (!types.is_array() || types.size() != out.fields.size() || out.types.size() != types.size()) {
+    return wrong_order("\"types\" should list any, number, time or nocase for each field");
+  }
+  if (std::ranges::count(out.types, FieldType::any) == std::ssize(out.types)) out.types.clear();
+  return {};
 }
 
 Result<Index> read_index_definition(const nlohmann::json& object) {
@@ -52,6 +73,7 @@ Result<Index> read_index_definition(const nlohmann::json& object) {
     return wrong_order(R"("fields" should be a list of paths, such as ["address.city"])");
   }
   out.fields = paths->get<std::vector<std::string>>();
+  if (auto fine = read_index_options(object, out); !fine) return std::unexpected(fine.error());
   if (!object.contains("terms") || object.at("terms").is_null()) return out;
   const auto form = std::ranges::find(term_form_names, index_order_text(object, "terms"));
   if (form == term_form_names.end()) {
@@ -110,6 +132,10 @@ std::string index_definitions_text(std::span<const Index> definitions) {
     out.push_back({{"name", each.name},
                    {"fields", each.fields},
                    {"terms", term_form_names.at(static_cast<std::size_t>(each.form))}});
+    for (const FieldType type : each.types) {
+      out.back()["types"].push_back(field_type_names.at(std::to_underlying(type)));
+    }
+    if (!each.same_element.empty()) out.back()["same_element"] = each.same_element;
   }
   return out.dump();
 }
@@ -142,7 +168,8 @@ Result<std::string> act_on_indexes(const NodeStatus& status, const HttpRequest& 
   const auto answer = source.order(*order);
   if (!answer) return std::unexpected(answer.error());
   // The order has succeeded, so missing reports must not turn it into an error.
-  return indexes_document(*answer->epoch, source.activity().value_or(activity::NodeReports()));
+  return indexes_document(*answer->epoch, source.activity().value_or(activity::NodeReports()),
+                          request.may_read);
 }
 
 }  // namespace coterie::admin

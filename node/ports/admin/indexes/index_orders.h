@@ -11,7 +11,8 @@
 /// The orders to /v1/indexes, and the definitions of indexes as JSON.
 namespace coterie::admin {
 
-/// Returns a JSON list with the name, fields and terms of each index.
+/// Returns a JSON list with the name, fields and terms of each index, and with its `types` and
+/// `same_element` if it has them.
 [[nodiscard]] std::string index_definitions_text(std::span<const Index> definitions);
 /// Reads such a list. The ring checks the names and fields later. Errors: invalid_argument.
 [[nodiscard]] Result<std::vector<Index>> read_index_definitions(const std::string& text);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "node/ports/admin/api/json.h"
+#include "node/ports/admin/indexes/index_figures.h"
 #include "node/ports/admin/indexes/index_orders.h"
 
 namespace coterie::admin {
@@ -19,7 +20,8 @@ struct IndexStateName {
   std::string_view text;
 };
 /// The states, from the best to the worst.
-constexpr std::array<IndexStateName, 4> index_states = {{{IndexState::ready, "ready"},
+constexpr std::array<IndexStateName, 5> index_states = {{{IndexState::ready, "ready"},
+                                                         {IndexState::overfull, "overfull"},
                                                          {IndexState::building, "building"},
                                                          {IndexState::blocked, "blocked"},
                                                          {IndexState::dropping, "dropping"}}};
@@ -41,11 +43,14 @@ IndexTotals sum_of_index_lists(const std::vector<std::vector<index::Status>>& li
       sum.state = std::max(index_state_row(sum.state), index_state_row(part.state))->state;
       sum.progress = std::min(sum.progress, part.progress);
       sum.counts += part.counts;
+      sum.is_outdated = sum.is_outdated || part.is_outdated;
+      for (const index::Example& example : part.examples) index::add_example(sum.examples, example);
     }
   }
   for (auto& [id, sum] : out) {
     if (seen[id] >= lists.size()) continue;
-    if (sum.state == IndexState::ready) sum.state = IndexState::building;
+    if (sum.state == IndexState::ready || sum.state == IndexState::overfull)
+      sum.state = IndexState::building;
     sum.progress = 0;
   }
   return out;
@@ -72,10 +77,9 @@ std::optional<MemberIndexes> read_member_indexes(const std::string& text) {
                           .id = each.at("id").get<std::uint64_t>(),
                           .state = row == index_states.end() ? IndexState::building : row->state,
                           .progress = each.at("progress").get<double>(),
-                          .counts = {.entries = each.at("entries").get<std::int64_t>(),
-                                     .bytes = each.at("bytes").get<std::int64_t>(),
-                                     .missing = each.at("missing").get<std::int64_t>(),
-                                     .wide = each.at("wide").get<std::int64_t>()}});
+                          .counts = read_index_counts(each),
+                          .examples = read_index_examples(each),
+                          .is_outdated = each.value("outdated", true)});
     }
     return out;
   } catch (const nlohmann::json::exception&) {
@@ -85,15 +89,10 @@ std::optional<MemberIndexes> read_member_indexes(const std::string& text) {
 
 /// Adds the state, the progress and the counts of one of `copies` copies to `row`.
 Json with_index_figures(Json row, const index::Status& sum, std::int64_t copies) {
-  const auto share = [copies](std::int64_t count) {
-    return (std::max<std::int64_t>(count, 0) + copies / 2) / copies;
-  };
   row["state"] = index_state_row(sum.state)->text;
   row["progress"] = sum.progress;
-  row["entries"] = share(sum.counts.entries);
-  row["bytes"] = share(sum.counts.bytes);
-  row["missing"] = share(sum.counts.missing);
-  row["wide"] = share(sum.counts.wide);
+  row["outdated"] = sum.is_outdated;
+  add_index_counts(row, sum.counts, copies);
   return row;
 }
 
@@ -119,6 +118,9 @@ std::string index_totals_text(const NodeStatus& status) {
   Json out = Json::array();
   for (const auto& [id, sum] : index_totals_of(status)) {
     out.push_back(with_index_figures({{"id", id}, {"bucket_id", sum.bucket.value}}, sum, 1));
+    const Bucket* bucket =
+        status.view == nullptr ? nullptr : status.view->epoch->bucket(sum.bucket);
+    if (bucket != nullptr) add_index_examples(out.back(), *bucket, sum.examples);
   }
   return out.dump();
 }
@@ -142,7 +144,8 @@ IndexSurvey survey_indexes(const Epoch& epoch, const activity::NodeReports& repo
   return out;
 }
 
-std::string indexes_document(const Epoch& epoch, const activity::NodeReports& reports) {
+std::string indexes_document(const Epoch& epoch, const activity::NodeReports& reports,
+                             const MayRead& may_read) {
   IndexSurvey survey = survey_indexes(epoch, reports);
   const std::int64_t copies = epoch.replicas();
   Json rows = Json::array();
@@ -158,7 +161,15 @@ std::string indexes_document(const Epoch& epoch, const activity::NodeReports& re
       }
       Json row = {{"bucket", bucket.name}};
       row.update(definitions.at(i));
-      rows.push_back(with_index_figures(std::move(row), sum, copies));
+      row = with_index_figures(std::move(row), sum, copies);
+      row["exact"] = definition.has_exact_entries;
+      Json& fields = row["field_values"];
+      fields.erase(fields.begin() + std::ssize(definition.fields), fields.end());
+      std::erase_if(sum.examples, [&](const index::Example& example) {
+        return !may_read || !may_read(bucket.name, example.partition_key);
+      });
+      add_index_examples(row, bucket, sum.examples);
+      rows.push_back(std::move(row));
     }
   }
   // The epoch no longer has the definition of a dropped index.

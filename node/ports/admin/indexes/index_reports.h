@@ -7,6 +7,7 @@
 
 #include "node/index/status.h"
 #include "node/ports/admin/health/verdict.h"
+#include "node/ports/admin/http/http_server.h"
 #include "node/process/node.h"
 
 /// The state and the size of indexes. Each node puts its own into its activity report.
@@ -30,9 +31,9 @@ struct IndexSurvey {
 };
 [[nodiscard]] IndexSurvey survey_indexes(const Epoch& epoch, const activity::NodeReports& reports);
 
-/// Returns the answer to GET /v1/indexes.
-[[nodiscard]] std::string indexes_document(const Epoch& epoch,
-                                           const activity::NodeReports& reports);
+/// Returns the answer to GET /v1/indexes. It names only the records that `may_read` allows.
+[[nodiscard]] std::string indexes_document(const Epoch& epoch, const activity::NodeReports& reports,
+                                           const MayRead& may_read = {});
 
 /// Adds a problem for each bucket with indexes that this node blocks.
 void judge_indexes(const Facts& facts, std::vector<Problem>& out);

@@ -205,7 +205,8 @@ void write_index_metrics(Page& page, const NodeStatus& status) {
              [](const index::Status& sum) { return sum.counts.missing; });
   each_index("index_built", "1 if all shards of this node have built an index, otherwise 0.",
              [](const index::Status& sum) -> std::int64_t {
-               return sum.state == index::Status::State::ready ? 1 : 0;
+               using enum index::Status::State;
+               return sum.state == ready || sum.state == overfull ? 1 : 0;
              });
 }
 

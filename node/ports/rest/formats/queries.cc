@@ -48,10 +48,24 @@ std::vector<QueryValues::Value> equal_values(const Json& list, Fields& fields) {
     fields.complain("equal", too_many_values(list.items.size()));
   } else {
     for (const Json& item : list.items) {
-      out.push_back(typed_value(item, fields, "equal[" + std::to_string(out.size()) + ']'));
+      const std::string name = "equal[" + std::to_string(out.size()) + ']';
+      out.push_back(item.kind == Json::Kind::null ? QueryValues::Value{wire::TermType::null}
+                                                  : typed_value(item, fields, name));
     }
   }
   return out;
+}
+
+/// Sets the upper bound. `bound` returns the value with a name, if the query has it.
+template <class Bound>
+Result<void> set_upper_bound(QueryValues& out, const Bound& bound) {
+  out.to = bound("to");
+  auto through = bound("through");
+  if (!through) return {};
+  if (out.to) return invalid("a query has one upper bound: to or through");
+  out.to = std::move(through);
+  out.includes_to = true;
+  return {};
 }
 
 }  // namespace
@@ -66,9 +80,19 @@ Result<QueryValues> values_in_url(const http::Pairs& query, const Parameters& as
     return QueryValues::Value{wire::TermType::word, text};
   };
   QueryValues out;
-  for (const Bytes& text : asked.values) out.equal.push_back({wire::TermType::word, text});
+  for (const Bytes& text : asked.values) {
+    out.equal.push_back(asked.means_null && text == "null"
+                            ? QueryValues::Value{wire::TermType::null}
+                            : QueryValues::Value{wire::TermType::word, text});
+  }
+  if (asked.means_null && std::ranges::count(asked.values, "null") == 0) {
+    return invalid("the parameter null needs value=null beside it");
+  }
   out.from = bound("from", asked.from);
-  out.to = bound("to", asked.to);
+  const auto upper = [&](std::string_view name) {
+    return bound(name, name == "to" ? asked.to : asked.through);
+  };
+  if (auto fine = set_upper_bound(out, upper); !fine) return std::unexpected(fine.error());
   out.prefix = bound("prefix", asked.prefix);
   return out;
 }
@@ -87,7 +111,7 @@ Result<QueryValues> values_in_body(BytesView body) {
     out.equal = equal_values(*list, fields);
   }
   out.from = bound("from");
-  out.to = bound("to");
+  if (auto fine = set_upper_bound(out, bound); !fine) return std::unexpected(fine.error());
   out.prefix = bound("prefix");
   return fields.finish(std::move(out));
 }
@@ -100,7 +124,8 @@ wire::Find find_of(BucketId bucket, const QueryValues& values, const Parameters&
                  .limit_records = asked.limit,
                  .r = asked.quorums.r,
                  .descends = asked.descends,
-                 .shape = asked.shape};
+                 .shape = asked.shape,
+                 .includes_to = values.includes_to};
   for (const QueryValues::Value& value : values.equal)
     out.equal.push_back({value.type, value.text});
   if (values.from) out.from = wire::QueryValue{values.from->type, values.from->text};

@@ -27,6 +27,7 @@ struct QueryValues {
   std::optional<Value> from = {};
   std::optional<Value> to = {};
   std::optional<Value> prefix = {};
+  bool includes_to = false;
 };
 
 /// Returns the values of a URL as words. `asked` must come from `query`. An empty parameter is the

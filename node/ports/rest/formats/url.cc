@@ -87,6 +87,8 @@ constexpr ParameterRow parameter_rows[] = {
     {"sort_key", "", [](auto text, auto& out) { return read_bytes(text, out.sort_key); }},
     {"from", "", [](auto text, auto& out) { return read_bytes(text, out.from); }},
     {"to", "", [](auto text, auto& out) { return read_bytes(text, out.to); }},
+    {"through", "", [](auto text, auto& out) { return read_bytes(text, out.through); }},
+    {"null", a_truth, [](auto text, auto& out) { return read_choice(text, out.means_null); }},
     {"prefix", "", [](auto text, auto& out) { return read_bytes(text, out.prefix); }},
     {"value", "", [](auto text, auto& out) { return read_bytes(text, out.values.emplace_back()); }},
     {"descending", a_truth, [](auto text, auto& out) { return read_choice(text, out.descends); }},
@@ -172,7 +174,8 @@ Result<Parameters> parse_parameters(const http::Pairs& query, std::string_view a
   }
   if (out.part > out.parts) return invalid("the parameter part must not be greater than parts");
   if (!out.has_base64_keys) return out;
-  std::vector<Bytes*> encoded = {&out.key, &out.sort_key, &out.from, &out.to, &out.prefix};
+  std::vector<Bytes*> encoded = {&out.key, &out.sort_key, &out.from,
+                                 &out.to,  &out.through,  &out.prefix};
   for (Bytes& value : out.values) encoded.push_back(&value);
   for (Bytes* each : encoded) {
     auto decoded = from_any_base64(*each);

@@ -40,6 +40,7 @@ struct Parameters {
   Bytes sort_key = {};
   Bytes from = {};
   Bytes to = {};
+  Bytes through = {};
   Bytes prefix = {};
   Bytes cursor = {};
   std::string index = {};          ///< from the path
@@ -51,6 +52,7 @@ struct Parameters {
   std::uint32_t parts = 1;
   wire::RangeShape shape = wire::RangeShape::records;
   bool descends = false;
+  bool means_null = false;  ///< the value `null` is no text
   bool has_base64_keys = false;
   bool wants_json = false;
   bool from_now = false;

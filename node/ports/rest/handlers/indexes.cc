@@ -29,7 +29,15 @@ void list_indexes(Exchange& exchange) {
   for (const Index& each : exchange.bucket().indexes) {
     json.open('{').key("name").text(each.name).key("fields").open('[');
     for (const std::string& field : each.fields) json.text(field);
-    json.close(']').key("terms").text(terms_word(each.form)).close('}');
+    json.close(']').key("terms").text(terms_word(each.form));
+    if (!each.types.empty()) {
+      json.key("types").open('[');
+      for (const FieldType type : each.types)
+        json.text(field_type_names.at(std::to_underlying(type)));
+      json.close(']');
+    }
+    if (!each.same_element.empty()) json.key("same_element").text(each.same_element);
+    json.close('}');
   }
   json.close(']').close('}');
   exchange.respond(std::move(body));

@@ -107,7 +107,8 @@ TEST_CASE("a fraction is still no amount") {
 
 TEST_CASE("the error for a wrong body names the mistake") {
   const std::pair<std::string_view, std::string_view> rows[] = {
-      {R"({"equal": [1, null]})", "equal[1] must be a string"},
+      {R"({"equal": [1, {}]})", "equal[1] must be a string"},
+      {R"({"to": 1, "through": 2})", "one upper bound"},
       {R"({"equal": [[1]]})", "it is a list"},
       {R"({"equal": [[[[[[[[[[1]]]]]]]]]]})", "equal[0] must be"},
       {R"({"equal": [{"a": 1}]})", "it is another object"},

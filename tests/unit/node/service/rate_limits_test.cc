@@ -48,6 +48,20 @@ TEST_CASE("a bucket gets the requests of its rate limit, and a refusal says how 
   CHECK(!world.shard.status().held_back.at(0).is_over_rate);
 }
 
+TEST_CASE("the time to wait counts on the larger grant that a shard in debt is about to get") {
+  EpochContents contents = sample_epoch(3)->contents();
+  contents.buckets[0].max_bytes_per_second = 10'000;
+  ShardWorld world(std::make_shared<const Epoch>(Epoch::make(std::move(contents)).value()));
+  world.hear(world.client, ShardWorld::put("k", Bytes(100'000, 'v')));
+  (void)world.take(world.client);
+  world.hear(world.client, ShardWorld::get("k"));
+  const Bytes body = world.take(world.client).back().substr(wire::header_bytes);
+  const Error error = wire::to_error(wire::decode<wire::ErrorReply>(body).value());
+  CHECK(error.reason == ErrorReason::rate_limited);
+  CHECK(error.retry_after_ms >= 9'000);
+  CHECK(error.retry_after_ms <= 11'000);
+}
+
 TEST_CASE("the bytes of answers count towards a rate limit, and a larger value still passes") {
   ShardWorld world(with_max_rate(0, 10'000));
   world.hear(world.client, ShardWorld::put("k", Bytes(20'000, 'v')));

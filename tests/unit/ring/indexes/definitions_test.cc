@@ -73,7 +73,14 @@ TEST_CASE("an index changes only by allowing plain terms, and a bucket has few i
   EpochContents next = draft();
   REQUIRE(create_index(next, "words", {.name = "by", .fields = {"a"}}));
   Index changed = named(next, "words").indexes[0];
-  CHECK(refusal(next, "words", changed).contains("already"));
+  const EpochContents before = next;
+  CHECK(refusal(next, "words", {.name = "by", .fields = {"a"}, .has_exact_entries = true}).empty());
+  CHECK((next == before));
+  CHECK(refusal(next, "words", {.name = "by", .fields = {"a"}, .types = {FieldType::time}})
+            .contains("already"));
+  const Index lone{
+      .name = "lone", .fields = {"a.b", "ab.c"}, .same_element = "a", .has_exact_entries = true};
+  CHECK(refusal(next, "words", lone).contains("two fields"));
   changed.form = TermForm::hashed;
   CHECK(refusal(next, "words", changed).contains("already"));
   changed.form = TermForm::shown;
