@@ -6,10 +6,12 @@
 #include <cstdint>
 #include <cstdio>
 #include <iostream>
+#include <ranges>
 #include <utility>
 #include <vector>
 
 #include "base/text/byte_sizes.h"
+#include "base/text/text.h"
 #include "tools/cli/command_line.h"
 #include "tools/cluster_admin/commands.h"
 #include "tools/cluster_admin/commands/changes.h"
@@ -220,6 +222,23 @@ Result<void> add_max_rate(Json& order, const std::vector<std::string>& values) {
   return {};
 }
 
+/// Warns of a rate such as 5k, which limits bytes, although it reads like a number of requests.
+void warn_of_bare_sizes(const Options& options, const std::vector<std::string>& values) {
+  for (const std::string& value : values) {
+    for (const auto part : std::views::split(value, ',')) {
+      std::string_view item = trimmed(std::string_view(part));
+      if (item.ends_with("/s")) item.remove_suffix(2);
+      const auto bytes = whole_number(item) ? std::nullopt : size_in(item);
+      if (!bytes || *bytes == 0 || lower_case(item).ends_with('b')) continue;
+      complain(
+          options, exit_well,
+          "warning: --max-rate " + std::string(item) + " limits bytes. Write " + size_text(*bytes) +
+              " for bytes per second. For requests per second instead, write --max-rate none," +
+              std::to_string(*bytes));
+    }
+  }
+}
+
 /// Prints both rate limits of a bucket, because a limit that the user has not stated stays.
 void show_max_rate(const Options& options, const std::string& name) {
   const auto asked = ask_quietly(options, buckets_path);
@@ -253,6 +272,7 @@ int write_bucket(const Options& options, const BucketOptions& own) {
   if (const auto fine = add_max_rate(order, own.max_rate); !fine) {
     return usage_error(options, "--max-rate: " + fine.error().message);
   }
+  warn_of_bare_sizes(options, own.max_rate);
   if (own.is_sloppy) order["sloppy"] = true;
   if (own.is_s3) order["s3"] = true;
   const std::string what = own.action == "create" ? "is created" : "is changed";
