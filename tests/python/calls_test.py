@@ -29,6 +29,7 @@ def setUpModule():
     unittest.enterModuleContext(CLUSTER)
     CLUSTER.admin("index create merging by_member --members")
     CLUSTER.admin("index create indexed by_owner --field owner --field n --wait")
+    CLUSTER.admin("index create indexed by_time --field owner --field at:time --wait")
 
 
 def union(values):
@@ -235,6 +236,39 @@ class Blocking(unittest.TestCase):
         self.assertEqual((found(descending=True, limit=2), found(key="other")), ([6, 5], []))
         self.assertEqual(bucket.find_count("by_owner", self.key, key=self.key), 7)
         self.assertRaisesRegex(coterie.InvalidArgument, "by_owner", bucket.find_count, "absent")
+
+    def test_queries_find_times_and_null(self):
+        bucket, day = self.client.bucket("indexed"), datetime.date(2027, 1, 31)
+        noon = datetime.datetime(2027, 1, 31, 12, tzinfo=datetime.timezone.utc)
+        for at, time_text in enumerate([None, "2027-01-31T13:00:00+01:00", "2027-02-01"]):
+            bucket.put(self.key, json.dumps({"owner": self.key, "at": time_text}), sort_key=str(at))
+        for expected, equal, bounds in (([b"0"], [coterie.NULL], {}), ([b"1"], [noon], {}),
+                                        ([b"1"], [], {"through": day}), ([], [], {"end": noon})):
+            query = ("by_time", self.key, *equal)
+            self.assertEqual([each.sort_key for each in bucket.find(*query, **bounds)], expected)
+            self.assertEqual(len(list(bucket.find_keys(*query, **bounds))), len(expected))
+            self.assertEqual(len(bucket.find_page(*query, **bounds).records), len(expected))
+            self.assertEqual(bucket.find_count(*query, **bounds), len(expected))
+        self.assertCountEqual(bucket.indexes(), [
+            coterie.Index("by_owner", ("owner", "n"), ("any", "any"), None, "plain"),
+            coterie.Index("by_time", ("owner", "at"), ("any", "time"), None, "plain")])
+
+    def test_another_client_continues_at_a_cursor(self):
+        bucket = self.client.bucket("indexed")
+        other = self.enterContext(self.connect(CLUSTER.address(2), timeout=PATIENCE,
+                                               discover=False)).bucket("indexed")
+        bucket.batch(Request.put(self.key, json.dumps({"owner": self.key, "n": n}),
+                                 sort_key=str(n)) for n in range(5))
+        for call, query in (("range_page", [self.key]), ("find_page", ["by_owner", self.key])):
+            first = getattr(bucket, call)(*query, descending=True, limit=3)
+            self.assertRegex(first.cursor, r"^[A-Za-z0-9_-]+$")
+            last = getattr(other, call)(*query, descending=True, limit=3, cursor=first.cursor)
+            self.assertEqual([[int(record.sort_key) for record in page.records]
+                              for page in (first, last)], [[4, 3, 2], [1, 0]])
+            self.assertIsNone(last.cursor)
+        for cursor in (first.cursor, "a&b"):
+            self.assertRaisesRegex(coterie.InvalidArgument, "cursor", other.find_page, "by_owner",
+                                   "somebody else", cursor=cursor)
 
     def test_queries_return_whole_records(self):
         bucket, owner = self.client.bucket("indexed"), self.key

@@ -1,5 +1,6 @@
 """The queries of the Python clients before a scripted server. These tests need no node."""
 
+import datetime
 import decimal
 import http.server
 import json
@@ -11,6 +12,8 @@ from local_nodes import async_client, coterie
 
 BUILDING = {"error": {"code": "unavailable", "message": "the index i is still being built",
                       "executed": "no", "retryable": True, "retry_after_ms": 20}}
+LIMITED = {"error": {"code": "overloaded", "reason": "rate_limited", "message": "",
+                     "executed": "no", "retryable": True, "retry_after_ms": 20}}
 
 
 def page(keys, cursor=None):
@@ -58,6 +61,36 @@ class Blocking(unittest.TestCase):
             b'{"equal":[18446744073709551615,true,"1",{"base64":"/w=="}],'
             b'"from":0,"to":0.1,"prefix":""}')])
 
+    def test_null_and_times_are_sent_as_json(self):
+        def noon(**offset):
+            zone = datetime.timezone(datetime.timedelta(**offset))
+            return datetime.datetime(2027, 1, 31, 12, tzinfo=zone)
+
+        list(self.bucket(page("")).find("i", coterie.NULL, noon(seconds=30), start=noon(hours=1),
+                                        through=datetime.date(2027, 2, 1)))
+        self.assertEqual(json.loads(self.requests[0][2]), {
+            "equal": [None, "2027-01-31T11:59:30+00:00"], "from": "2027-01-31T12:00:00+01:00",
+            "through": "2027-02-01"})
+
+    def test_a_page_is_filled_from_short_pages(self):
+        for call in ("find_page", "range_page"):
+            read = getattr(self.bucket(page("a", "one"), page("", "two"), page("bc", "three"),
+                                       page("d")), call)
+            first = read("i", limit=3, cursor="")
+            last = read("i", limit=5000, cursor=first.cursor)
+            self.assertEqual([(len(each.records), each.cursor) for each in (first, last)],
+                             [(3, "three"), (1, None)])
+            asked = [(query["limit"], query.get("cursor")) for _, query, _ in self.requests]
+            self.assertEqual(asked, [("3", None), ("2", "one"), ("2", "two"), ("1000", "three")])
+            self.assertRaisesRegex(coterie.InvalidArgument, "`limit`", read, "i", limit=0)
+            self.assertRaisesRegex(TypeError, "`cursor`", read, "i", cursor=first)
+
+    def test_a_rate_limit_between_pages_is_waited_for(self):
+        bucket = self.bucket(page("a", "one"), (429, LIMITED), (429, LIMITED), page("b"))
+        self.assertEqual([record.key for record in bucket.find("i")], [b"a", b"b"])
+        self.assertEqual([query.get("cursor") for _, query, _ in self.requests],
+                         [None, "one", "one", "one"])
+
     def test_the_limit_holds_over_short_and_empty_pages(self):
         bucket = self.bucket(page("ab", "one"), page("", "two"), page("c", "three"))
         self.assertEqual([record.key for record in bucket.find("i", limit=3)], [b"a", b"b", b"c"])
@@ -82,6 +115,9 @@ class Blocking(unittest.TestCase):
                 (TypeError, "`prefix` .* not int", [], {"prefix": 1}),
                 (TypeError, "`limit` .* not bool", [], {"limit": True}),
                 (invalid, "equal value 1 is nan", [float("nan")], {}),
+                (TypeError, "`through` is NULL", [], {"through": coterie.NULL}),
+                (invalid, "`end` or `through`", [], {"end": 0, "through": 0}),
+                (invalid, "`start` .* time zone", [], {"start": datetime.datetime(2027, 1, 1)}),
                 (invalid, "`end` is inf", [], {"end": float("inf")}),
                 (invalid, "`limit`", [], {"limit": -1}), (invalid, "key", [], {"key": ""})):
             self.assertRaisesRegex(kind, words, bucket.find, "i", *equal, **options)

@@ -16,6 +16,7 @@ from .errors import (AccessDenied, BadSession, ConditionFailed, CoterieWarning, 
                      Unavailable, UnknownOutcome, WrongType)
 from .feed import ChangePage, Complete, Event, Gap, KeyDeleted, RecordChanged
 from .lock import AsyncLock
+from .queries import NULL, Index, Null, Page
 from .records import DELETE, Changed, Deletion, Record, Resolver, Value, Written, keep_newest
 from .requests import Operation, Request
 from .sessions import Session
@@ -26,8 +27,8 @@ __version__ = "0.5.0"
 __all__ = [
     "AccessDenied", "Applied", "AsyncBucket", "AsyncClient", "AsyncLock", "BadSession", "Bucket",
     "ChangePage", "Changed", "Client", "Complete", "ConditionFailed", "CoterieWarning", "DELETE",
-    "Deletion", "Error", "Event", "Found", "Gap", "InvalidArgument", "KeyDeleted", "Lock",
-    "LockLost", "Operation", "PartlyDeleted", "RateLimited", "Record", "RecordChanged", "Request",
-    "Resolver", "Session", "Step", "TooManySiblings", "Unavailable", "UnknownOutcome", "Value",
-    "Written", "WrongType", "keep_newest",
+    "Deletion", "Error", "Event", "Found", "Gap", "Index", "InvalidArgument", "KeyDeleted", "Lock",
+    "LockLost", "NULL", "Null", "Operation", "Page", "PartlyDeleted", "RateLimited", "Record",
+    "RecordChanged", "Request", "Resolver", "Session", "Step", "TooManySiblings", "Unavailable",
+    "UnknownOutcome", "Value", "Written", "WrongType", "keep_newest",
 ]

@@ -15,12 +15,13 @@ from ._batch import Batch, BatchResult as BatchResult
 from ._encoding import (Data, Seconds, checked_context, from_json, stated, to_body, to_bytes,
                         to_int64, to_ms, to_seconds, to_segment, to_url)
 from ._io import now
-from ._query import Query, QueryValue as QueryValue
+from ._query import Query, QueryValue as QueryValue, full_page
 from ._session import Attempts, Call, Deadline, Session
 from .errors import (ConditionFailed, CoterieWarning, Error, InvalidArgument, PartlyDeleted,
                      RateLimited, Unavailable, invalid)
 from .feed import ChangePage, Event, Feed
 from .lock import AsyncLock
+from .queries import Index, Null, Page, index_from
 from .records import (Changed, Deletion, Record, Resolver, Value, Written, changed_from, new_value,
                       quorum_in, record_from, written_in)
 from .requests import Operation, Request
@@ -208,6 +209,15 @@ class AsyncBucket:
         return self._records(query | stated(descending=descending or None, limit=page_size),
                              record_from)
 
+    async def range_page(self, key: Data, *, start: Data | None = None, end: Data | None = None,
+                         prefix: Data | None = None, descending: bool = False, limit: int = 100,
+                         cursor: str | None = None) -> Page:
+        """Returns `limit` records of range(), or fewer at its end. For the next page, pass the same
+        range with the `cursor` of this page."""
+        query = _range_query(to_bytes(key), start, end, prefix)
+        query |= stated(descending=descending or None)
+        return await full_page(lambda more: self._page({**query, **more}), limit, cursor)
+
     def sort_keys(self, key: Data, *, start: Data | None = None, end: Data | None = None,
                   prefix: Data | None = None, descending: bool = False,
                   page_size: int = 1000) -> AsyncGenerator[bytes, None]:
@@ -265,37 +275,58 @@ class AsyncBucket:
             if reached := from_json(answer["next"]) or reached:
                 query["from"] = to_url(reached)
 
-    def find(self, index: str, *equal: QueryValue, start: QueryValue | None = None,
-             end: QueryValue | None = None, prefix: Data | None = None, key: Data | None = None,
-             descending: bool = False, limit: int | None = None) -> AsyncGenerator[Record, None]:
+    def find(self, index: str, *equal: QueryValue | Null, start: QueryValue | None = None,
+             end: QueryValue | None = None, through: QueryValue | None = None,
+             prefix: Data | None = None, key: Data | None = None, descending: bool = False,
+             limit: int | None = None) -> AsyncGenerator[Record, None]:
         """Yields the records that an index finds, in the order of its fields, and at most `limit`.
 
         The first fields of the index have the values `equal`. The next field lies from `start` to
-        before `end`, and begins with `prefix`. Types count: 1, "1" and True are three different
-        values. With `key`, only the records of this partition key match. The pages are read at
-        different times, so they are not a snapshot."""
+        before `end`, or up to and including `through`, and begins with `prefix`. Types count: 1,
+        "1" and True are three different values. With `key`, only the records of this partition key
+        match. The pages are read at different times, so they are not a snapshot."""
         query = Query(self._session, self._path, self._timeout, self._read_options, index=index,
-                      equal=equal, start=start, end=end, prefix=prefix, key=key,
+                      equal=equal, start=start, end=end, through=through, prefix=prefix, key=key,
                       descending=descending)
         return query.records(limit, record_from)
 
-    def find_keys(self, index: str, *equal: QueryValue, start: QueryValue | None = None,
-                  end: QueryValue | None = None, prefix: Data | None = None,
-                  key: Data | None = None, descending: bool = False,
+    async def find_page(self, index: str, *equal: QueryValue | Null,
+                        start: QueryValue | None = None, end: QueryValue | None = None,
+                        through: QueryValue | None = None, prefix: Data | None = None,
+                        key: Data | None = None, descending: bool = False, limit: int = 100,
+                        cursor: str | None = None) -> Page:
+        """Returns `limit` records of find(), or fewer at its end. For the next page, pass the same
+        query with the `cursor` of this page."""
+        query = Query(self._session, self._path, self._timeout, self._read_options, index=index,
+                      equal=equal, start=start, end=end, through=through, prefix=prefix, key=key,
+                      descending=descending)
+        return await query.page(limit, cursor)
+
+    def find_keys(self, index: str, *equal: QueryValue | Null, start: QueryValue | None = None,
+                  end: QueryValue | None = None, through: QueryValue | None = None,
+                  prefix: Data | None = None, key: Data | None = None, descending: bool = False,
                   limit: int | None = None) -> AsyncGenerator[tuple[bytes, bytes], None]:
         """Yields only the key and the sort key of each record of find()."""
         query = Query(self._session, self._path, self._timeout, self._read_options, index=index,
-                      equal=equal, start=start, end=end, prefix=prefix, key=key,
+                      equal=equal, start=start, end=end, through=through, prefix=prefix, key=key,
                       descending=descending, only="keys")
         return query.records(limit, _keys_from)
 
-    async def find_count(self, index: str, *equal: QueryValue, start: QueryValue | None = None,
-                         end: QueryValue | None = None, prefix: Data | None = None,
+    async def find_count(self, index: str, *equal: QueryValue | Null,
+                         start: QueryValue | None = None, end: QueryValue | None = None,
+                         through: QueryValue | None = None, prefix: Data | None = None,
                          key: Data | None = None) -> int:
         """Returns the number of records in find()."""
         query = Query(self._session, self._path, self._timeout, self._read_options, index=index,
-                      equal=equal, start=start, end=end, prefix=prefix, key=key, only="count")
+                      equal=equal, start=start, end=end, through=through, prefix=prefix, key=key,
+                      only="count")
         return await query.count()
+
+    async def indexes(self) -> list[Index]:
+        """Returns the definitions of the bucket's indexes."""
+        call = Call("GET", self._path + "/indexes", is_repeatable=True)
+        answer = await self._connections.send(call, self._timeout)
+        return [index_from(index) for index in answer.json()["indexes"]]
 
     async def changes(self, *, reader: str | None = None, from_now: bool = False,
                       follow: bool = True, part: int = 1,
@@ -404,10 +435,13 @@ class AsyncBucket:
                 error.message += "; the node may run an older release than this call needs"
             raise
 
+    async def _page(self, query: dict[str, Any]) -> Any:
+        return await self._send_range(
+            Call("GET", self._path + "/keys", self._read_options | query, is_repeatable=True))
+
     async def _pages(self, query: dict[str, Any]) -> AsyncGenerator[Any, None]:
         while True:
-            page = await self._send_range(
-                Call("GET", self._path + "/keys", self._read_options | query, is_repeatable=True))
+            page = await self._page(query)
             yield page
             if page["cursor"] is None:
                 return
