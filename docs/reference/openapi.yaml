@@ -253,8 +253,10 @@ paths:
 
   /v1/buckets/{bucket}/indexes/{index}:
     description: |
-      A query gives equal values for the first fields of the index. It may limit the next field by `from`, `to` and `prefix`.
-      It needs the right to read the whole bucket, also with `key`.
+      A query gives equal values for the first fields of the index. It may limit the next field by `from`, `to` or `through`, and `prefix`.
+      A field of the type `time` takes a date or a time as in RFC 3339.
+      A query needs the right to read the whole bucket, also with `key`.
+      A rate limit charges it by its work, so a later page may get 429. Then wait, and send the same cursor again.
       While the index is being built, the answer is 503 with `Retry-After`.
     parameters:
       - $ref: "#/components/parameters/bucket_name"
@@ -272,7 +274,7 @@ paths:
       summary: Reads one page of the records that match a query, in the order of the index.
       description: |
         A URL has no types. So `7` stands for the text and for the number, and `true` for the text and for the boolean.
-        An empty parameter is the empty text. With `key_encoding=base64`, these four parameters are in Base64, too.
+        An empty parameter is the empty text. With `key_encoding=base64`, the values, the bounds and `prefix` are in Base64, too.
       parameters:
         - name: value
           in: query
@@ -280,8 +282,10 @@ paths:
           style: form
           explode: true
           schema: {type: array, maxItems: 4, items: {type: string}}
+        - {name: "null", in: query, description: "Makes each `value=null` find null in place of that text. After the first field, a missing field counts as null.", schema: {type: boolean, default: false}}
         - {name: from, in: query, description: "The lowest value of the next field, in both directions.", schema: {type: string}}
         - {name: to, in: query, description: "The next field is below this value, in both directions.", schema: {type: string}}
+        - {name: through, in: query, description: "The highest value of the next field, in both directions. In a time field, a date includes its whole day. It is refused together with `to`.", schema: {type: string}}
         - {name: prefix, in: query, description: The next field is a text that begins with this., schema: {type: string}}
       responses:
         "200": {$ref: "#/components/responses/Found"}
@@ -775,14 +779,17 @@ components:
         terms:
           description: An index with `hashed` terms finds only equal values. With `shown`, the terms are readable also on the disks of nodes that encrypt.
           enum: [plain, shown, hashed]
+        types: {type: array, description: "How each field is compared. Absent if all are `any`.", items: {enum: [any, number, time, nocase]}}
+        same_element: {type: string, description: The path of the array in which the fields must match in one element. Absent if they need not.}
     Query:
       type: object
-      description: The fields mean what the parameters of the GET mean. A null is an error.
+      description: The fields mean what the parameters of the GET mean. A null is allowed only as an element of `equal`.
       additionalProperties: false
       properties:
-        equal: {type: array, maxItems: 4, items: {$ref: "#/components/schemas/QueryValue"}}
+        equal: {type: array, maxItems: 4, items: {anyOf: [{$ref: "#/components/schemas/QueryValue"}, {type: "null"}]}}
         from: {$ref: "#/components/schemas/QueryValue"}
         to: {$ref: "#/components/schemas/QueryValue"}
+        through: {$ref: "#/components/schemas/QueryValue"}
         prefix: {$ref: "#/components/schemas/Bytes"}
     QueryValue:
       description: It matches only values of its own type. Integers of 64 bits stay exact.

@@ -406,6 +406,14 @@ class Api(WithCluster):
         self.assertEqual(self.found({"equal": [self.key], "from": 7.5, "to": big + 1}), [2, 3])
         self.assertEqual(self.found({"equal": [self.key], "prefix": "a"}), [7])
 
+    def test_a_query_includes_its_upper_bound_and_finds_null(self):
+        self.put_orders(None, 7, 8, 9, "null")
+        self.assertEqual(self.found(value=self.key, through=8, **{"from": 7}), [1, 2])
+        self.assertEqual(self.found({"equal": [self.key], "through": 8}), [1, 2])
+        self.assertEqual(self.found(value=[self.key, "null"]), [4])
+        self.assertEqual(self.found(value=[self.key, "null"], null="true"), [0])
+        self.assertEqual(self.found({"equal": [self.key, None]}), [0])
+
     def test_a_query_has_the_pages_of_a_range(self):
         # Texts with a long common start make the longest cursors.
         self.put_orders(*("x" * 1900 + str(at) for at in range(5)))

@@ -5,6 +5,7 @@ foreach name, options : {
   'conditions': {'suites': 'asan'},
   'faults': {'suites': 'asan'},
   'merging': {},
+  'queries': {},
   'typescript': {'sanitize': false},
   'upgrade': {},
   'value_limit': {},
