@@ -5,6 +5,7 @@ import test from "node:test";
 import {bytes, capitalized, milliseconds} from "../../node/ports/admin/console/format.js";
 import {History, KINDS, percentile} from "../../node/ports/admin/console/history.js";
 import {firstOpenRow, linesOf, rowOf, secondsOf} from "../../node/ports/admin/console/result_lines.js";
+import {bytesOf, editedAs, textsAt, unescaped} from "../../node/ports/admin/console/values.js";
 import {problemsOf} from "../../node/ports/admin/console/verdict.js";
 
 const report = (id, seconds, gets, more) => ({
@@ -119,4 +120,27 @@ test("an update reads the newest times again, or all rows if they are not sorted
   const rowsAt = (...times) => times.map(timeS => ({timeS}));
   assert.equal(firstOpenRow(rowsAt(1, 1, 2, 2, 3, 3, 4)), 2);
   assert.equal(firstOpenRow(rowsAt(1, 2, 3, 4, 1, 2, 3, 4)), 0);
+});
+
+test("a path finds what an index finds", () => {
+  const json = '{"log.level": "a", "items": [{"n": 1.10}, {"n": [NaN, null]}], "at": [3, 4]}';
+  assert.deepEqual(textsAt(json, ["log.level", "items.n", "at.1", "items", "length", "at.length"]),
+    [["a"], ["1.10", "NaN", "null"], ["4"], [], [], []]);
+  for (const odd of ['{"a": "b', {base64: "/w=="}, undefined]) {
+    assert.deepEqual(textsAt(odd, ["a"]), [[]]);
+  }
+});
+
+test("only JSON loses its escapes, and stays JSON", () => {
+  assert.equal(unescaped(String.raw`["\u00e9\ud83c\udf52", "\\u00e9\"", 1.10]`),
+    String.raw`["é🍒", "\\u00e9\"", 1.10]`);
+  assert.equal(unescaped(String.raw`say "\u00e9"`), String.raw`say "\u00e9"`);
+});
+
+test("an editor keeps all line ends, or refuses the text", () => {
+  for (const stored of ["a\nb␍", "a\r\nb␍", "a\r\nb\n", "\r\r\n"]) {
+    const {text, restore} = editedAs("Text", bytesOf(stored));
+    assert.deepEqual([text.includes("\r"), restore(text)], [false, stored]);
+  }
+  assert.throws(() => editedAs("Text", bytesOf("\r␍")), RangeError);
 });

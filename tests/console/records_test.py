@@ -89,7 +89,9 @@ class Records(InChromium):
     def test_without_accounts(self):
         self.start(with_merging(peers=1, partitions=16))
         self.list_and_find()
+        self.find_typed_fields()
         self.keep_values_as_they_are()
+        self.edit_any_text()
         self.resolve_siblings()
         self.overwrite_nothing_unseen()
         self.change_merging_keys()
@@ -110,7 +112,7 @@ class Records(InChromium):
         self.user("follows", "Open the record")
         self.user("seesExactly", "#record pre", MARKUP)
         self.user("follows", "Buckets")
-        self.user("sees", "#records tr", "defaulteventualsiblingsR = ., W = ."
+        self.user("sees", "#records tr", "defaulteventualsiblingsR = ., W = .[0-9.]+ k?B61 keys"
                   "by_customer on customer, total ready60 entries.*1 value without the field")
         self.user("followsTheTheme")
         self.check_layout("buckets")
@@ -125,10 +127,46 @@ class Records(InChromium):
         self.check_layout("query")
         self.user("follows", "20")
         self.user("sees", "#record pre", '"total": 20')
+
+    def find_typed_fields(self):
+        self.admin("bucket", "create", "parcels")
+        self.admin("index", "create", "parcels", "by_time", "--field=to.name", "--field=sent:time",
+                   "--field=Key", "--wait")
+        for key, more in (("a", {"sent": "2027-01-31T12:00:00Z", "Key": [2**64 - 1, 'a "b"']}),
+                          ("b", {"sent": "2027-02-01"}), ("c", {})):
+            self.put("parcels", key, json.dumps({"to": {"name": MARKUP}} | more))
+        self.open("parcels")
+        self.user("submits", "#search", {"Find by": "by_time", "to.name =": MARKUP,
+                                         "Through": "2027-01-31"}, "Show")
+        self.user("seesExactly", "#found td.field", MARKUP, "2027-01-31T12:00:00Z",
+                  '18446744073709551615, a "b"')
+        self.user("sees", "#found td.words", "/ü")
+        self.check_layout("fields")
+        self.user("submits", "#search", {"Below": "2027-01-31"}, "Show")
+        self.user("sees", "#search .bad", "either Below or Through")
+        self.user("submits", "#search", {"Below": "", "Through": "", "sent =": "null",
+                                         "null means no value": True}, "Show")
+        self.user("seesExactly", "#found td:first-child", "c")
+        self.user("follows", "c")
+        self.user("sees", "#record pre", "/ü")
+        self.user("follows", "Buckets")
+        self.user("sees", "#records .index", "by_time on to.name, sent:time, Key ready")
+        self.open("parcels")
         self.user("getsIndexes", [{"bucket": "default", "name": "", "fields": [], "entries": 1,
                                    "state": "dropping", "bytes": 9, "missing": 0}])
         self.user("follows", "Buckets")
         self.user("sees", "#records .index", r"^\(dropped\) dropping")
+
+    def edit_any_text(self):
+        for before, after in (("a\r\nb", "a\r\nb!\r\n"), ("a\rb\n", "a\rb\n!\n"), ("42", "42!\n")):
+            self.replace("default", "text", before)
+            self.open("default")
+            self.open("default", "text")
+            self.user("presses", "Edit…")
+            self.user("appends", "!\n")
+            self.user("presses", "Save")
+            self.user("sees", "#record .good", "Saved")
+            self.assertEqual(self.values("default", "text"), [(after, None)])
 
     def keep_values_as_they_are(self):
         self.put("default", "json", LARGE_INTEGER, expires_ms=str(IN_2100_MS))

@@ -51,10 +51,11 @@ export function editor(label, data = new Uint8Array()) {
   const choice = el("select", {}, ["JSON", "Text", "Bytes"].map(each => el("option", {}, each)));
   const mistake = el("p", {class: "bad", role: "alert"});
   let current = "Bytes";
+  let restore = null;
   const turnTo = (wanted, source) => {
     fill(mistake);
     try {
-      area.value = editedAs(wanted, source());
+      ({text: area.value, restore} = editedAs(wanted, source()));
       current = wanted;
     } catch (error) {
       fill(mistake, reasonOf(error));
@@ -63,11 +64,11 @@ export function editor(label, data = new Uint8Array()) {
   };
   turnTo(formsOf(data)[0], () => data);
   if (mistake.hasChildNodes()) turnTo("Bytes", () => data);
-  choice.onchange = () =>
-    turnTo(choice.value, () => bytesFrom(current === "JSON" ? "Text" : current, area.value));
+  choice.onchange = () => turnTo(choice.value,
+    () => bytesFrom(current === "JSON" ? "Text" : current, restore(area.value)));
   return {
     element: el("div", {class: "editor"}, el("label", {}, `${label} as`, choice), area, mistake),
-    read: () => bytesFrom(current, area.value),
+    read: () => bytesFrom(current, restore(area.value)),
   };
 }
 

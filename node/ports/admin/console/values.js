@@ -7,6 +7,8 @@ import {visible} from "./format.js";
 const COMPARED_CELLS = 4e6;
 const INDENTS_MOST = 20;
 const JSON_TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s"{}[\],:]+/g;
+const JSON_SCALAR = /"[^"\\]*(?:\\.[^"\\]*)*"?|[^\s"{}[\],:]+/g;
+const RETURN_SIGN = "␍";
 const WORD = /[\p{L}\p{N}]+|\s+|[^]/gu;
 
 const decoder = new TextDecoder("utf-8", {fatal: true, ignoreBOM: true});
@@ -46,8 +48,35 @@ function isJson(text) {
 export function formsOf(data) {
   const text = textOf(data);
   if (text === null) return ["Bytes"];
-  if (isJson(text)) return ["JSON", "Text", "Bytes"];
-  return /[^\P{Cc}\n\r\t]/u.test(text) ? ["Bytes", "Text"] : ["Text", "Bytes"];
+  if (isJson(text)) {
+    // A text such as 42 is JSON only by accident, and its editor must take any other text.
+    return /^\s*["{[]/.test(text) ? ["JSON", "Text", "Bytes"] : ["Text", "JSON", "Bytes"];
+  }
+  return /[^\P{Cc}\n\r\t\f]/u.test(text) ? ["Bytes", "Text"] : ["Text", "Bytes"];
+}
+
+/** Writes the letters that JSON has as escapes, such as \u00e9. Any other text stays as it is. */
+export const unescaped = text => (text.includes("\\") && isJson(text)
+  ? text.replace(JSON_SCALAR, each => (each[0] === '"' ? JSON.stringify(JSON.parse(each)) : each))
+  : text);
+
+/** Follows a path as node/index/json_fields.h does. */
+function scalarsAt(value, path) {
+  if (typeof value === "string") return path === "" ? [value] : [];
+  const named = Object.keys(value).filter(name => path === name || path.startsWith(`${name}.`))
+    .flatMap(name => scalarsAt(value[name], path.slice(name.length + 1)));
+  return Array.isArray(value) ? [...named, ...value.flatMap(each => scalarsAt(each, path))] : named;
+}
+
+/** Returns for each path the texts that a JSON text has there. Numbers keep their digits. */
+export function textsAt(json, paths) {
+  try {
+    const value = JSON.parse(
+      json.replace(JSON_SCALAR, token => (token[0] === '"' ? token : `"${token}"`)));
+    return paths.map(path => scalarsAt(value, path));
+  } catch {
+    return paths.map(() => []);
+  }
 }
 
 function indented(json) {
@@ -62,15 +91,23 @@ function indented(json) {
 
 export function shownAs(form, data) {
   if (form === "Bytes") return hexOf(data);
-  const text = form === "JSON" ? indented(textOf(data)) : textOf(data);
+  const text = form === "JSON" ? indented(unescaped(textOf(data))) : textOf(data);
   return text.replace(/[^\n\t]+/g, visible);
 }
 
-/** Returns the text of an editor. Throws if the browser would change the bytes in this form. */
+/**
+ * Returns the text of an editor, and a function that restores its carriage returns, which a text
+ * field would drop. Throws if the browser would change the bytes in this form.
+ */
 export function editedAs(form, data) {
-  if (form === "Bytes") return hexOf(data);
-  const text = textOf(data);
-  if (text !== null && !text.includes("\r") && !text.includes("\0")) return text;
+  const text = form === "Bytes" ? hexOf(data) : textOf(data);
+  if (text !== null && !text.includes("\0")) {
+    if (!text.includes("\r")) return {text, restore: typed => typed};
+    const [stored, shown] = /\r(?!\n)|(?<!\r)\n/.test(text) ? ["\r", RETURN_SIGN] : ["\r\n", "\n"];
+    const restore = typed => typed.replaceAll(shown, stored);
+    const edited = text.replaceAll(stored, shown);
+    if (restore(edited) === text) return {text: edited, restore};
+  }
   throw new RangeError("a text field would change these bytes, so edit them as bytes");
 }
 
