@@ -122,7 +122,7 @@ paths:
         - {name: ttl_ms, in: query, schema: {$ref: "#/components/schemas/TimeToLive"}}
         - name: Coterie-Expires-Ms
           in: header
-          description: The value expires at this time, in milliseconds since 1970. It counts instead of `ttl_ms`.
+          description: The value expires at this time, in milliseconds since 1970. It counts instead of `ttl_ms`. A number from 10^9 to 10^11 is refused, because it can only be meant in seconds.
           schema: {type: integer, format: int64, minimum: 1}
       requestBody:
         content:
@@ -846,7 +846,7 @@ components:
           additionalProperties: false
           properties:
             op: {enum: [expire_in, expire_at]}
-            ms: {type: integer, format: int64, minimum: 0, description: "Milliseconds from now, or since 1970."}
+            ms: {type: integer, format: int64, minimum: 0, description: "Milliseconds from now, or since 1970. A time that can only be meant in seconds is refused."}
     Changed:
       type: object
       required: [results]

@@ -79,12 +79,16 @@ FieldValues FieldValues::of(const JsonFields& json, const Index& index, std::siz
   }
   std::sort(out.elements.begin(), out.elements.end());
   out.elements.erase(std::unique(out.elements.begin(), out.elements.end()), out.elements.end());
+  bool is_listed = false;
+  for (std::size_t row = 0; row < out.rows(); ++row)
+    is_listed = is_listed || !out.at(row, 0).empty();
   for (std::size_t field = 1; field < fields; ++field) {
     bool is_null = out.contents.at(field) == Content::other;
     for (std::size_t row = 0; is_null && row < out.rows(); ++row) {
       is_null = out.at(row, field).front() == encode_null();
     }
     if (is_null) out.contents.at(field) = Content::null;
+    if (!is_listed) out.contents.at(field) = Content::other;
   }
   return out;
 }

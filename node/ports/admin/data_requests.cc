@@ -116,6 +116,7 @@ Json bucket_entry(const Bucket& bucket, const RingView& view) {
     for (const FieldType type : index.types) {
       out["indexes"].back()["types"].push_back(field_type_names.at(std::to_underlying(type)));
     }
+    if (!index.same_element.empty()) out["indexes"].back()["same_element"] = index.same_element;
   }
   return out;
 }

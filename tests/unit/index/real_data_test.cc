@@ -157,14 +157,15 @@ TEST_CASE("an index counts the values that it cannot use, and names some until t
   store.put("b", {R"({"Price":1})"});
   store.put("c", {R"({"price":{"cents":1}})"});
   store.put("d", {R"({"price":"9.5","placed":"2027-01-01"})"});
+  store.put("e", {R"({"price":2})"});
   const Counts counts = store.copy.counts();
-  CHECK(counts.values == 4);
+  CHECK(counts.values == 5);
   CHECK(counts.missing == 3);
   CHECK(counts.not_json == 1);
   CHECK(counts.of(0, Content::unfit) == 1);
   CHECK(counts.of(0, Content::number_text) == 1);
   CHECK(counts.of(1, Content::time_text) == 1);
-  CHECK(counts.of(1, Content::null) == 3);
+  CHECK(counts.of(1, Content::null) == 1);
   const auto examples = [&store] { return store.copy.indexes().status().at(0).examples; };
   const std::vector<Example> all = {
       {Flaw::not_json, "a", ""}, {Flaw::no_field, "b", ""}, {Flaw::unfit, "c", ""}};

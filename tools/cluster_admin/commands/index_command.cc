@@ -196,7 +196,8 @@ int run_index_create(const Options& options, const IndexOptions& own) {
   if (!own.waits) {
     return show(options, *answer,
                 Rendered{index_title(order) +
-                         " is being built, and answers queries when it is ready. To see the "
+                         " is being built, unless it existed before. It answers queries when it is "
+                         "ready. To see the "
                          "progress: cluster-admin index list" +
                          again(options) + "\n"});
   }

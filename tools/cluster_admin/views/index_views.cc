@@ -127,10 +127,10 @@ bool has_same_fields(const Json& row, const Json& other) {
 std::string index_remarks(const Json& row) {
   // Older nodes give no reasons.
   if (!row.contains("field_values") || row.at("fields").empty()) return {};
-  if (row.value("outdated", false)) {
+  if (row.value("outdated", false) && row.at("state") != "overfull") {
     return index_title(row) +
-           ": some nodes have the entries of 0.4, so queries may miss records whose later fields "
-           "are missing. Each node adds them after its upgrade\n";
+           ": some nodes have only the entries of 0.4, so queries may miss records with missing "
+           "fields, odd JSON or periods in names. Each node adds them after its upgrade\n";
   }
   const Json& fields = row.at("field_values");
   const std::string first = row.at("fields").at(0);
