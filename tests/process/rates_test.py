@@ -83,9 +83,9 @@ class Setting(WithPorts):
         self.assertIn("7/s,1MB/s", run([ADMIN, *node, "bucket", "list"])[1])
 
     def test_a_size_without_b_limits_bytes_and_says_so(self):
-        self.limit("loud", "none")
         node = ["--node", self.cluster.peers[0].address("admin")]
         for rate, warns in (("5kB", False), ("5k", True)):
+            self.limit("loud", "1kB")
             errors = run([ADMIN, *node, "bucket", "set", "loud", "--max-rate", rate])[2]
             self.assertEqual("--max-rate none,5000" in errors, warns, errors)
             self.assertEqual(limits_of(self.cluster, "loud"), (0, 5000))
