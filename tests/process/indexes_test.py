@@ -177,15 +177,20 @@ class Indexes(unittest.TestCase):
                 ("c", '{"who":"ann","sent":1801436400,"total":"9.5"}'),
                 ("d", "no JSON")):
             port.put(f"/keys/{key}", content=value).raise_for_status()
-        create = "index create orders by --field who:nocase --field sent:time --wait"
-        nodes.admin(create)
-        told = nodes.admin(create)
+
+        def create(words):
+            code, out, errors = run([ADMIN, "index", "create", "orders", *words.split(), "--wait",
+                                     "--node", nodes.address(1, "admin")])
+            self.assertEqual(code, 0, errors)
+            return out
+
+        told = create("by --field who:nocase --field sent:time")
+        self.assertEqual(create("by --field who:nocase --field sent:time"), told)
         self.assertIn("who:nocase, sent:time", told)
         self.assertIn('1 of 4 values: left out, because the value is not JSON; for example "d"',
                       told)
         self.assertIn('listed as null, because sent has no time; for example "c"', told)
-        told = nodes.admin("index create orders by_total --field total --wait")
-        self.assertIn("--field total:number", told)
+        self.assertIn("--field total:number", create("by_total --field total"))
 
         def find(words):
             code, out, errors = run([COTERIE, "find", "--seeds", nodes.address(1, "client"), "-b",
