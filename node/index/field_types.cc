@@ -139,6 +139,7 @@ Bytes without_case(BytesView text) {
   for (std::size_t at = 0; at < text.size();) {
     const std::size_t begin = at;
     UChar32 code = 0;
+    // NOLINTNEXTLINE(bugprone-inc-dec-in-conditions): the conditions are those of ICU's macro
     U8_NEXT(bytes, at, text.size(), code);
     if (code < 0 || !is_in_unicode_15(code)) {
       if (known.length() > 0) append_folded(out, known);

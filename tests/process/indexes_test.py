@@ -193,7 +193,7 @@ class Indexes(unittest.TestCase):
         self.assertIn("--field total:number", create("by_total --field total"))
 
         def find(words):
-            code, out, errors = run([COTERIE, "find", "--seeds", nodes.address(1, "client"), "-b",
+            code, out, errors = run([COTERIE, "find", "--seed", nodes.address(1, "client"), "-b",
                                      "orders", "by", "--keys-only", *words.split()])
             self.assertEqual(code, 0, errors)
             return sorted(out.split())
@@ -493,8 +493,9 @@ class Indexes(unittest.TestCase):
         cluster.start()
         cluster.wait_well()
 
-        def count(*words):
-            return run([COTERIE, "find", cluster.seeds()[0], "by", "--count", *words])[1].strip()
+        def find(*words):
+            _, out, _ = run([COTERIE, "find", cluster.seeds()[0], "by", "--keys-only", *words])
+            return out.split()
 
         def restart(release):
             self.assertEqual(old.terminate(), 0)
@@ -509,14 +510,15 @@ class Indexes(unittest.TestCase):
         cluster.admin("index", "create", "default", "by", "--field=a", "--field=b", "--wait")
         typed = ("index", "create", "default", "typed", "--field=a:number", "--wait")
         self.assertIn("install a newer version", cluster.try_admin(*typed)[2])
-        self.assertEqual(count(serial + "2"), "1")
-        self.assertEqual(count("x", "null", "--null"), "")
+        # The old node may run the query. It rounds, and so also finds the other serial number.
+        self.assertIn("2", find(serial + "2"))
+        self.assertEqual(find("x", "null", "--null"), [])
 
         restart(NODE)
-        wait_until(lambda: count("x", "null", "--null") == "1", "the entries for null")
-        self.assertEqual(count(serial + "2"), "1")
+        wait_until(lambda: find("x", "null", "--null") == ["3"], "the entries for null")
+        self.assertEqual(find(serial + "2"), ["2"])
         restart(program)
-        wait_until(lambda: count(serial + "2") == "1", "a new build on the old node")
+        wait_until(lambda: "2" in find(serial + "2"), "a new build on the old node")
         restart(NODE)
         cluster.admin(*typed)
 
