@@ -33,6 +33,9 @@ EDITS = (
     ("tests/process/install_test.py",
      r'assertEqual(re.findall(r"^  ([\w-]+)", listed, re.MULTILINE), commands, name)',
      r'assertLessEqual(set(commands), set(re.findall(r"^  ([\w-]+)", listed, re.MULTILINE)))'),
+    # The old parameters of a route must be among the present ones.
+    ("tests/rest/api_test.py", 'assertEqual(set(message.partition("it has: ")[2].split()),',
+     'assertGreaterEqual(set(message.partition("it has: ")[2].split()),'),
     # If a checkpoint happens to have no room, the backup rightly warns, so it is made again.
     ("tests/s3/restore_test.py",
      'old.admin("backup", old.path("backups"))\n            return is_refused()',
