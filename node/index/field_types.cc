@@ -159,7 +159,7 @@ std::optional<Bytes> with_type(FieldType type, Bytes value) {
   if (type == FieldType::any || (type == FieldType::nocase && !text)) return value;
   if (type == FieldType::number && value.starts_with(std::to_underlying(Tag::number))) return value;
   if (!text) return std::nullopt;
-  // Folding keeps a zero byte, and the byte 255 after it.
+  // The text need not be decoded, because folding does not change the escape of a zero byte.
   if (type == FieldType::nocase) return value[0] + without_case(*text).append(2, '\0');
   BytesView trimmed = text->substr(0, text->find_last_not_of(' ') + 1);
   trimmed.remove_prefix(std::min(trimmed.find_first_not_of(' '), trimmed.size()));

@@ -35,7 +35,7 @@ struct Counts {
   std::int64_t wide = 0;      ///< records that each query must read (Terms::all)
   std::int64_t values = 0;    ///< records with a value
   std::int64_t not_json = 0;  ///< the part of `missing` that is not JSON
-  /// For each field, the records with each Content but `other`.
+  /// Counts the records by field and by Content. Content::other is not counted.
   std::array<std::array<std::int64_t, contents>, limits::index_fields> fields = {};
 
   [[nodiscard]] std::int64_t of(std::size_t field, Content content) const {
@@ -77,7 +77,7 @@ struct Example {
   bool operator==(const Example&) const = default;
 };
 
-/// Adds an example, unless the list has it or has enough of its flaw.
+/// Adds an example, unless the list has it already, or has enough examples of the same flaw.
 inline void add_example(std::vector<Example>& all, const Example& example) {
   if (std::cmp_less(std::ranges::count(all, example.flaw, &Example::flaw),
                     limits::index_examples) &&

@@ -29,7 +29,7 @@ enum class Tag : char { null = 0, truth = 1, number = 2, text = 3, end = 4 };
 [[nodiscard]] bool is_json_number(BytesView text);
 /// Returns true for an encoded integer beyond 64 bits that no double equals.
 [[nodiscard]] bool is_long_integer(BytesView value);
-/// Returns an encoded value as an index without Index::has_exact_entries lists it.
+/// Rounds a long integer to the nearest double, as the entries of 0.4 do. Other values stay.
 [[nodiscard]] Bytes rounded(BytesView value);
 /// Returns a bound that is above rounded() of each value below `bound`.
 [[nodiscard]] Bytes end_of_rounded(BytesView bound);
