@@ -153,6 +153,30 @@ std::unexpected<Error> no_bucket(EpochContents& next, std::string_view name) {
                   (has_files ? "; an S3 bucket is changed or deleted with an S3 client" : ""));
 }
 
+BucketId new_bucket_id(const EpochContents& next) {
+  const BucketId newest = next.buckets.empty() ? BucketId{} : next.buckets.back().id;
+  return BucketId{std::max(newest, next.highest_deleted_bucket).value + 1};
+}
+
+Result<void> check_may_be_emptied(const EpochContents& next, const Bucket& bucket) {
+  const auto refuse = [&bucket](const std::string& why) {
+    return fail(ErrorCode::refused, "bucket " + bucket.name + " cannot be emptied, because " + why);
+  };
+  if (bucket.is_system()) return refuse("it holds the accounts; use `cluster-admin user delete`");
+  if (bucket.is_staging()) return refuse("a restore is filling it");
+  if (bucket.name == cursor_bucket_name) return refuse("it holds the cursors of feed readers");
+  if (bucket.holds_files()) return refuse("it is a part of the file store");
+  if (!bucket.is_linearizable()) return {};
+  // The revisions of a staging bucket begin just above those of the buckets that it may replace.
+  for (const Bucket& other : next.buckets) {
+    if (!other.is_staging() || !other.is_linearizable()) continue;
+    return refuse(
+        "an unfinished restore could then make its revisions go backwards; try again after the "
+        "restore, or see `cluster-admin status` to give it up");
+  }
+  return {};
+}
+
 }  // namespace
 
 void complete_quorums(Bucket& bucket, bool states_r, bool states_w) {
@@ -216,8 +240,7 @@ Result<void> create_bucket(EpochContents& next, Bucket bucket) {
   if (auto fine = check_database_is_free(next, bucket); !fine) return fine;
   bucket.least_r = bucket.least_w = 0;
   if (auto fine = check_beside_changes(next, bucket); !fine) return fine;
-  const BucketId newest = next.buckets.empty() ? BucketId{} : next.buckets.back().id;
-  bucket.id = BucketId{std::max(newest, next.highest_deleted_bucket).value + 1};
+  bucket.id = new_bucket_id(next);
   bucket.revision_base = revision_base_of(bucket, next);
   next.buckets.push_back(std::move(bucket));
   for (const Index& index : indexes) {
@@ -288,6 +311,24 @@ Result<void> delete_bucket(EpochContents& next, std::string_view name) {
   const auto partner = std::ranges::find_if(next.buckets, &Bucket::holds_files);
   if (held_files && partner != next.buckets.end()) {
     return delete_bucket(next, std::string(partner->name));
+  }
+  return {};
+}
+
+Result<void> empty_bucket(EpochContents& next, std::string_view name) {
+  const auto found = find_bucket(next, name);
+  if (found == next.buckets.end()) return no_bucket(next, name);
+  if (auto fine = check_may_be_emptied(next, *found); !fine) return fine;
+  Bucket bucket = *found;
+  if (auto fine = delete_bucket(next, bucket.name); !fine) return fine;
+  // The checks of create_bucket() do not apply, because the cluster has had these settings before.
+  bucket.id = new_bucket_id(next);
+  bucket.revision_base = revision_base_after(bucket);
+  bucket.least_r = bucket.least_w = 0;
+  const std::vector<Index> indexes = std::exchange(bucket.indexes, {});
+  next.buckets.push_back(bucket);
+  for (const Index& index : indexes) {
+    if (auto fine = create_index(next, bucket.name, index); !fine) return fine;
   }
   return {};
 }

@@ -69,6 +69,12 @@ void complete_quorums(Bucket& bucket, bool states_r, bool states_w);
 /// Errors: `unknown_bucket`; `refused` for the system bucket.
 [[nodiscard]] Result<void> delete_bucket(EpochContents& next, std::string_view name);
 
+/// Replaces a bucket by one with the same name, settings and indexes. The bucket and its indexes
+/// get new ids, so the nodes erase the former records like those of a deleted bucket. After an
+/// error, `next` must not be used. Errors: `unknown_bucket`; `refused` for a bucket that holds more
+/// than records of users, and for a linearizable one while another is being restored.
+[[nodiscard]] Result<void> empty_bucket(EpochContents& next, std::string_view name);
+
 /// Gives a restore's staging buckets their final `names`, and deletes any existing buckets with
 /// those names. The staging bucket for names[i] is named `prefix` followed by the number i. A
 /// restored bucket takes over the database number of the bucket that it replaces. Otherwise it

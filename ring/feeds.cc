@@ -31,7 +31,8 @@ std::string cause_of_other_feed(const wire::FeedCursor& cursor, const Epoch& epo
                                 const Bucket& bucket) {
   if (cursor.cluster != epoch.cluster()) return "the cursor belongs to another cluster";
   if (cursor.epoch.lineage != epoch.number().lineage) return "an operator has forced a new ring";
-  if (cursor.bucket_id != bucket.id) return "the bucket was restored, or deleted and created again";
+  if (cursor.bucket_id != bucket.id)
+    return "the bucket was emptied, restored, or deleted and created again";
   if (cursor.since != bucket.feed.since) {
     return has_key_events(bucket)
                ? "the database was flushed, or the feed was turned off for a time"

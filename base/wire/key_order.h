@@ -17,7 +17,7 @@ template <class Ring>
 [[nodiscard]] inline Error cursor_of_another_order() {
   return {.code = ErrorCode::invalid_argument,
           .message =
-              "the cursor belongs to another bucket, or the bucket has been restored or "
+              "the cursor belongs to another bucket, or the bucket has been emptied, restored or "
               "created anew; start the scan again"};
 }
 

@@ -565,8 +565,9 @@ void ClientCore::try_again(Call& call, NextTry where, bool was_sent) {
   if (!pause && was_sent && call.is_watch() && call.last_error->code == ErrorCode::unknown_bucket) {
     // This client's ring still has the bucket. Only a newer ring tells whether a restore has put
     // another one in its place, so the caller should go on waiting.
-    return finish(call, {.code = ErrorCode::unavailable,
-                         .message = "the bucket has just been deleted, or replaced by a restore"});
+    return finish(
+        call, {.code = ErrorCode::unavailable,
+               .message = "the bucket has just been deleted, emptied, or replaced by a restore"});
   }
   if (!pause) return finish(call, last_error_of(call));
   if (was_sent) ++counters_.retries;

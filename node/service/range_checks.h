@@ -86,7 +86,7 @@ namespace coterie::service {
       return fail(ErrorCode::refused, "this cluster holds files; use a newer cluster-admin");
     }
     if (bucket != nullptr && !bucket->is_system()) continue;
-    return fail(ErrorCode::unknown_bucket, "a bucket was deleted during the backup");
+    return fail(ErrorCode::unknown_bucket, "a bucket was deleted or emptied during the backup");
   }
   return within(range_of(scan.partition, epoch.partitions()), *asked);
 }

@@ -78,7 +78,7 @@ NextAttempt next_attempt(Error& error, RetryState& state, const FailedAttempt& f
   const Duration age = failed.now - state.began;
   // A node that does not know a bucket may learn of it soon, but a deleted bucket never returns.
   if (error.code == ErrorCode::unknown_bucket && failed.is_bucket_deleted) {
-    error.message = "the bucket was deleted, or replaced by a restore";
+    error.message = "the bucket was deleted, emptied, or replaced by a restore";
   } else if (error.code == ErrorCode::unavailable && state.tries >= floor_tries &&
              !state.may_have_run && failed.may_need_lost_nodes) {
     error.message += "; try another node";

@@ -105,7 +105,8 @@ Result<ClientContext> decode_context(BytesView key, BytesView bytes) {
   if (!reader.finished() || !is_possible) return std::unexpected(no_context());
   if (bound_to != hash64(key, key_seed)) {
     return fail(ErrorCode::wrong_context,
-                "the context belongs to another key; read this key first and use its context");
+                "the context belongs to another key, or the bucket was emptied or restored since; "
+                "read this key first and use its context");
   }
   return context;
 }

@@ -300,6 +300,9 @@ class OneNode(Checks):
         admin = self.cluster.admin
         self.works(admin("bucket", "create", "ours", user="team"))
         self.fails(admin("bucket", "create", "theirs", user="team"), "lacks the role admin")
+        self.works(admin("bucket", "empty", "ours", "--yes", user="team"))
+        self.works(self.cluster.coterie("team", "put", "--bucket=ours", "key", "value"))
+        self.fails(admin("bucket", "empty", "default", "--yes", user="team"), "lacks the role")
         self.fails(admin("user", "grant", "team", "admin", user="team"), "lacks the role admin")
 
     def test_a_grant_on_a_missing_bucket_warns(self):

@@ -42,6 +42,7 @@ foreach name, options : {
   'drives': {},
   'election_faults': {},
   'eviction': {'suites': ['asan', 'tsan']},
+  'empty_bucket': {},
   'faults': {'needs': load},
   'files': {},
   'first_session': {},

@@ -202,6 +202,7 @@ class Guards(WithBucket):
                                 *self.cluster.seeds()]), "through the S3 port")
             assert_refused(self.cluster.try_admin("bucket", "set", name, "--time-to-live=1h"),
                            "cannot get a time to live")
+            assert_refused(self.cluster.try_admin("bucket", "empty", name, "--yes"), "aws s3 rm")
         for name in (INDEX, BLOCKS):
             self.put("name", noise(MIB))
             self.assertLessEqual({INDEX, BLOCKS}, buckets_of(self.cluster))

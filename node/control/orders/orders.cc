@@ -70,6 +70,23 @@ Result<void> adopt_redis(EpochContents& next, const topology::AdoptRedis& order,
   return {};
 }
 
+/// Refuses to empty the buckets that Redis or S3 clients must empty, and names their command.
+Result<void> check_not_for_other_clients(const Bucket& bucket) {
+  const std::string words = "bucket " + bucket.name + " cannot be emptied, because it ";
+  if (bucket.holds_files()) {
+    return fail(ErrorCode::refused,
+                words + "holds the files of all S3 buckets; use `aws s3 rm --recursive s3://NAME`");
+  }
+  if (!bucket.is_linearizable() || !bucket.has_database_settings()) return {};
+  const auto number = bucket.database_number;
+  return fail(ErrorCode::refused,
+              words + "may hold the functions and scripts of all Redis databases; " +
+                  (number ? "send FLUSHDB to database " + std::to_string(*number)
+                          : std::string("give it a --redis-database, and send FLUSHDB")) +
+                  ". That keeps the records of native clients; to erase everything, delete the "
+                  "bucket and create it again");
+}
+
 /// Gives new indexes exact entries if all members know them. Otherwise removes the indexes that
 /// need them, and says why.
 Result<void> fit_indexes(std::vector<Index>& indexes, const RingView& view) {
@@ -388,6 +405,20 @@ void Orders::carry_out(const topology::DeleteBucket& order, Answered done) {
   propose_entry(remove, std::move(done));
 }
 
+void Orders::carry_out(const topology::EmptyBucket& order, Answered done) {
+  const auto empty = [this, order](EpochContents& next) -> Result<void> {
+    if (auto fine = check_may_use(*view_(), wire::bucket_deletion_feature); !fine) return fine;
+    if (const Bucket* bucket = epochs_.newest()->bucket(order.name)) {
+      if (auto fine = check_not_for_other_clients(*bucket); !fine) return fine;
+    }
+    return empty_bucket(next, order.name);
+  };
+  queue_.propose(empty, [this, done = std::move(done)](Result<void> result) mutable {
+    if (!result) return done(std::unexpected(std::move(result.error())));
+    answer_after_push(std::move(done));
+  });
+}
+
 void Orders::carry_out(const topology::Abort& order, Answered done) {
   const auto abort = [this, order](EpochContents& next) {
     auto aborted = change_entry(next, order);
@@ -515,6 +546,29 @@ void Orders::answer_after_edit(Result<void> edited, Answered done) {
 void Orders::answer_after(Result<void> result, Answered done) {
   if (!result) return done(std::unexpected(std::move(result.error())));
   carry_out(topology::Look{}, std::move(done));
+}
+
+/// Hands the newest epoch to the members, and answers when they use it or their time is up.
+void Orders::answer_after_push(Answered done) {
+  struct Push {
+    Answered done;
+    std::size_t awaited = 0;
+    std::vector<NodeId> unconfirmed = {};
+  };
+  const std::vector<NodeId> nodes = pushes_.reachable();
+  if (nodes.empty()) return answer_after({}, std::move(done));
+  const auto push = std::make_shared<Push>(Push{.done = std::move(done), .awaited = nodes.size()});
+  for (const Member& member : epochs_.newest()->members()) {
+    if (!member.is_witness) push->unconfirmed.push_back(member.id);
+  }
+  pushes_.push(nodes, [this, push](NodeId node, bool uses_it) {
+    if (uses_it) std::erase(push->unconfirmed, node);
+    if (--push->awaited != 0) return;
+    answer_after({}, [push](Result<Answer> answer) {
+      if (answer) answer->unconfirmed = push->unconfirmed;
+      push->done(std::move(answer));
+    });
+  });
 }
 
 void Orders::carry_out(const topology::Look& /*order*/, Answered done) {

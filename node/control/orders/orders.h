@@ -86,6 +86,7 @@ class Orders {
   void carry_out(const topology::CreateIndex& order, Answered done);
   void carry_out(const topology::AdoptRedis& order, Answered done);
   void carry_out(const topology::DeleteBucket& order, Answered done);
+  void carry_out(const topology::EmptyBucket& order, Answered done);
   void carry_out(const topology::Abort& order, Answered done);
   void carry_out(const topology::SetAutopilot& order, Answered done);
   void carry_out(const topology::SetRates& order, Answered done);
@@ -98,6 +99,7 @@ class Orders {
   [[nodiscard]] Result<autopilot::Balancing> stage_balance(const FactsByAddress& answers);
   void answer_after_edit(Result<void> edited, Answered done);
   void answer_after(Result<void> result, Answered done);
+  void answer_after_push(Answered done);
 
   const Clock& clock_;
   Log& log_;

@@ -114,6 +114,12 @@ struct DeleteBucket {
   std::string name;
 };
 
+/// Removes all records of a bucket. See empty_bucket in ring/bucket_entries.h. The answer waits for
+/// the members that can be reached.
+struct EmptyBucket {
+  std::string name;
+};
+
 /// Gives the staging buckets of a restore their real names. See finish_restore in
 /// ring/bucket_entries.h.
 struct FinishRestore {
@@ -159,7 +165,7 @@ struct SetRates {
 
 using Order =
     std::variant<Look, Stage, Unstage, Clear, Commit, Abort, Pause, CreateBucket, SetBucket,
-                 AdoptRedis, DeleteBucket, FinishRestore, FenceBuckets, ForceLineage,
+                 AdoptRedis, DeleteBucket, EmptyBucket, FinishRestore, FenceBuckets, ForceLineage,
                  CreateFileStore, SetAutopilot, StageBalance, CreateIndex, DropIndex, SetRates>;
 
 /// The state of the ring after an order was carried out.
@@ -179,6 +185,8 @@ struct Answer {
   std::vector<std::string> dropped;
   /// The loads that a `StageBalance` order has measured, and those that it expects afterwards.
   std::optional<autopilot::Balancing> balancing = {};
+  /// After an `EmptyBucket` order, the members that may still serve the former records.
+  std::optional<std::vector<NodeId>> unconfirmed = {};
 };
 
 }  // namespace coterie::topology

@@ -36,7 +36,8 @@ constexpr std::string_view monitor_paths[] = {
     "/v1/keys",      "/v1/members",   "/v1/repair",  "/v1/ring",    "/v1/scrub",  "/v1/status",
     "/v1/transfers", "/v1/autopilot", "/v1/buckets", "/v1/indexes"};
 /// The administrator of a bucket may POST these actions to /v1/changes.
-constexpr std::string_view bucket_actions[] = {"create_bucket", "set_bucket", "delete_bucket"};
+constexpr std::string_view bucket_actions[] = {"create_bucket", "set_bucket", "delete_bucket",
+                                               "empty_bucket"};
 /// The fields of an order whose string values may appear in the audit log. Other fields may hold
 /// secrets. Each name stands between spaces.
 constexpr std::string_view shown_fields =

@@ -322,7 +322,7 @@ constexpr Route all_routes[] = {
      order_compact},
     {"/v1/changes",
      "staged changes, their plan, and changes under way; POST: stage, unstage, clear, commit, "
-     "abort, pause, resume, create_bucket, set_bucket, force_lineage",
+     "abort, pause, resume, create_bucket, set_bucket, empty_bucket, delete_bucket, force_lineage",
      with_ring<changes>, with_ring<act_on_changes>},
     {"/v1/autopilot", "its actions, its next step, and what holds it back; POST: sets its policy",
      with_ring<advice>, with_ring<order_autopilot>},

@@ -32,7 +32,7 @@ bool is_of_deleted_bucket(const Epoch& epoch, BytesView key) {
 }
 
 std::unexpected<Error> bucket_is_deleted() {
-  return fail(ErrorCode::unknown_bucket, "the bucket has been deleted");
+  return fail(ErrorCode::unknown_bucket, "the bucket has been deleted or emptied");
 }
 
 Result<void> check_flush_fence(const Epoch& epoch, BytesView key, std::uint64_t flush_step) {

@@ -114,7 +114,7 @@ Result<void> Requests::begin_pause(const wire::SnapshotStep& step) {
   for (const auto& [id] : step.buckets) {
     const Bucket* bucket = epoch_->bucket(id);
     if (bucket == nullptr || bucket->is_system()) {
-      return fail(ErrorCode::unknown_bucket, "a bucket has been deleted");
+      return fail(ErrorCode::unknown_bucket, "a bucket has been deleted or emptied");
     }
     // Other nodes may have committed the flush already, and sent this shard later writes.
     if (bucket->is_flushing()) return fail(ErrorCode::unavailable, "a database is being flushed");

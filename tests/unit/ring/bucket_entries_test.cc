@@ -9,6 +9,7 @@
 
 #include "ring/birth.h"
 #include "ring/epoch_codec.h"
+#include "ring/file_store.h"
 #include "ring/succession.h"
 #include "ring/transition/entries.h"
 #include "tests/unit/ring/epoch_samples.h"
@@ -224,6 +225,60 @@ TEST_CASE("a deleted bucket's name is used again, but not its id or its revision
   CHECK_FALSE(check_succession(after, *Epoch::make(next)));
   REQUIRE(create_bucket(next, {.name = std::string(system_bucket_name)}));
   CHECK(code(delete_bucket(next, system_bucket_name)) == ErrorCode::refused);
+}
+
+TEST_CASE("an emptied bucket has new ids and higher revisions, and keeps all else") {
+  EpochContents next = transition::following(base());
+  const Index by_kind{.name = "by_kind", .fields = {"kind"}, .form = TermForm::hashed};
+  REQUIRE(create_bucket(next, {.name = "shop",
+                               .resolver = Resolver::lww,
+                               .default_ttl = 5s,
+                               .database_number = 3,
+                               .max_requests_per_second = 100,
+                               .indexes = {by_kind}}));
+  REQUIRE(set_bucket(next, "shop", {.r = 3, .w = 3, .default_ttl = {}}));
+  REQUIRE(create_bucket(next, {.name = "locks", .kind = BucketKind::linearizable}));
+  Epoch now = *Epoch::make(next);
+  const auto empty = [&now](const char* name) {
+    EpochContents draft = transition::following(now);
+    REQUIRE(empty_bucket(draft, name));
+    const Epoch after = *Epoch::make(draft);
+    CHECK(check_succession(now, after));
+    CHECK(after.was_deleted(now.bucket(name)->id));
+    now = after;
+    return *now.bucket(name);
+  };
+
+  Bucket expected = *now.bucket("shop");
+  const Bucket shop = empty("shop");
+  CHECK(shop.indexes.at(0).id != expected.indexes.at(0).id);
+  expected.id = BucketId{7};
+  expected.indexes.at(0).id = shop.indexes.at(0).id;
+  expected.least_r = expected.least_w = 0;
+  CHECK(shop == expected);
+
+  const Bucket first = empty("locks");
+  const Bucket second = empty("locks");
+  CHECK(first.revision_base > 1ULL << 32);
+  CHECK(second.revision_base > first.revision_base + (1ULL << 32));
+  CHECK(second.id == BucketId{9});
+}
+
+TEST_CASE("the cluster's own buckets are not emptied, nor are locks during their restore") {
+  EpochContents next = transition::following(base());
+  CHECK(code(empty_bucket(next, "absent")) == ErrorCode::unknown_bucket);
+  REQUIRE(create_file_store(next));
+  for (const std::string_view name : {system_bucket_name, cursor_bucket_name}) {
+    REQUIRE(create_bucket(next, {.name = std::string(name)}));
+  }
+  for (const char* name : {"locks", "restoring a-0"}) {
+    REQUIRE(create_bucket(next, {.name = name, .kind = BucketKind::linearizable}));
+  }
+  for (const Bucket& bucket : std::vector(next.buckets)) {
+    CAPTURE(bucket.name);
+    if (bucket.name != "words") CHECK(code(empty_bucket(next, bucket.name)) == ErrorCode::refused);
+  }
+  CHECK(empty_bucket(next, "words"));
 }
 
 TEST_CASE("a staging bucket takes the place of the bucket with its name") {

@@ -188,7 +188,7 @@ Result<void> check_buckets_remain(const Options& options, const Json& descriptio
   for (const Bucket& bucket : buckets_to_copy(description)) {
     if (std::ranges::count(left, bucket.id, &Bucket::id) != 0) continue;
     return fail(ErrorCode::unknown_bucket,
-                "bucket " + bucket.name + " was deleted during the backup");
+                "bucket " + bucket.name + " was deleted or emptied during the backup");
   }
   return {};
 }

@@ -15,6 +15,7 @@
 #include "tools/cli/command_line.h"
 #include "tools/cluster_admin/commands.h"
 #include "tools/cluster_admin/commands/changes.h"
+#include "tools/cluster_admin/commands/index_command.h"
 #include "tools/cluster_admin/commands/notes.h"
 #include "tools/cluster_admin/views/json.h"
 #include "tools/cluster_admin/views/table.h"
@@ -199,6 +200,8 @@ struct BucketOptions {
   bool is_sloppy = false;
   bool is_s3 = false;
   bool is_sure = false;
+
+  bool operator==(const BucketOptions&) const = default;
 };
 
 /// Sends an order to the node that --node names, and prints the result.
@@ -284,28 +287,39 @@ int write_bucket(const Options& options, const BucketOptions& own) {
   return code;
 }
 
-/// Returns a line of warning if the bucket may hold the Redis catalog, or else an empty text.
-std::string catalog_warning(const Options& options, const std::string& name) {
+/// Returns the bucket's entry in the ring, or an empty object if the node does not show it.
+Json bucket_entry(const Options& options, const std::string& name) {
   const auto asked = ask_quietly(options, buckets_path);
-  if (!asked) return {};
-  const auto look = [&name](const Json& ring) -> std::string {
+  const auto look = [&name](const Json& ring) {
     const Json* bucket = entry_named(ring.at("buckets"), name);
-    if (bucket == nullptr || bucket->value("redis_layout", Json()).is_null()) return {};
-    return "If this bucket holds the Redis catalog, all Redis databases lose their functions, "
-           "their stored scripts and the setting notify-keyspace-events.\n";
+    return bucket == nullptr ? Json::object() : *bucket;
   };
-  return read_document(asked->body, look).value_or("");
+  return asked ? read_document(asked->body, look).value_or(Json::object()) : Json::object();
+}
+
+/// Returns a line of warning for each thing that is deleted with a bucket, besides its records.
+std::string deletion_warnings(const Json& bucket, const std::string& name) {
+  std::string out;
+  for (const auto& index : bucket.value("indexes", Json::array())) {
+    out += (out.empty() ? "The bucket's indexes are deleted with it: " : ", ") +
+           plain(index.value("name", Json()));
+  }
+  if (!out.empty()) out += ". `cluster-admin bucket empty " + name + "` keeps indexes.\n";
+  if (bucket.value("redis_layout", Json()).is_null()) return out;
+  return out +
+         "If this bucket holds the Redis catalog, all Redis databases lose their functions, "
+         "their stored scripts and the setting notify-keyspace-events.\n";
 }
 
 int confirm_deletion(const Options& options, const std::string& name, const std::string& more) {
-  const std::string warning = "this erases all data of bucket " + name +
+  const std::string warning = "this erases all data and indexes of bucket " + name +
                               " on all nodes. Only a backup can bring it back.\n" + more;
   return confirm_by_name(options,
                          {.warning = warning, .verb = "delete", .thing = "bucket", .name = name});
 }
 
 int delete_bucket(const Options& options, const BucketOptions& own) {
-  const std::string warning = catalog_warning(options, own.name);
+  const std::string warning = deletion_warnings(bucket_entry(options, own.name), own.name);
   int code = own.is_sure ? exit_well : confirm_deletion(options, own.name, warning);
   if (code != exit_well) return code;
   if (own.is_sure) std::fputs(warning.c_str(), stderr);
@@ -314,6 +328,43 @@ int delete_bucket(const Options& options, const BucketOptions& own) {
       "bucket " + own.name + " is deleted. The nodes erase its data in the background.");
   if (code == exit_well) wait_for_others(options);
   return code;
+}
+
+int empty_bucket(const Options& options, const BucketOptions& own) {
+  BucketOptions bare;
+  bare.action = own.action;
+  bare.name = own.name;
+  bare.is_sure = own.is_sure;
+  if (own != bare) {
+    return usage_error(options, "bucket empty keeps all settings; change them with bucket set");
+  }
+  if (!own.is_sure) {
+    const std::string warning = "this erases all records of bucket " + own.name +
+                                " on all nodes. Only a backup can bring them back.\n";
+    const int code = confirm_by_name(
+        options, {.warning = warning, .verb = "empty", .thing = "bucket", .name = own.name});
+    if (code != exit_well) return code;
+  }
+  const Json order = {{"action", "empty_bucket"}, {"name", own.name}, {"confirmed", true}};
+  const auto answer = tell_changes(options, order.dump());
+  if (!answer) return answer.error();
+  if (!bucket_entry(options, own.name).value("indexes", Json::array()).empty()) {
+    wait_for_indexes_of(options, own.name);
+  }
+  const auto read_notes = [](const Json& document) {
+    Notes out;
+    for (const auto& node : document.at("unconfirmed")) {
+      out.push_back("node " + shown_node(plain(node)) +
+                    " has not confirmed this, and erases its records when it is back. If it still "
+                    "runs, its clients may read them until then, and their writes are erased too");
+    }
+    return out;
+  };
+  return show_with_notes(options, *answer,
+                         Rendered{"bucket " + own.name +
+                                  " is empty, and keeps its settings and indexes. The nodes free "
+                                  "its space in the background.\n"},
+                         read_document(*answer, read_notes).value_or(Notes()));
 }
 
 int run_bucket(const Options& options, const BucketOptions& own) {
@@ -337,6 +388,7 @@ int run_bucket(const Options& options, const BucketOptions& own) {
                             again(options));
   }
   if (own.action == "delete") return delete_bucket(options, own);
+  if (own.action == "empty") return empty_bucket(options, own);
   if (!is_list) return write_bucket(options, own);
   const auto asked = ask(options, buckets_path);
   return asked ? show(options, with_sizes(options, asked->body), buckets_view) : asked.error();
@@ -345,11 +397,12 @@ int run_bucket(const Options& options, const BucketOptions& own) {
 void declare_bucket(OptionList& list, BucketOptions& own) {
   list.add("ACTION", own.action,
            "list: show all buckets; create: make one; set: change R, W, the time to live, the "
-           "compression, the feed, the limits or the Redis database of one; delete: erase one "
-           "with all its data; "
+           "compression, the feed, the limits or the Redis database of one; empty: erase all "
+           "records of one, and keep its settings and indexes; delete: erase one "
+           "with all its data and indexes; "
            "fence: forget that buckets had a lower R, and let refilled copies vote",
-           {.choices = {"list", "create", "set", "delete", "fence"}});
-  list.add("NAME", own.name, "name of the bucket to create, set or delete");
+           {.choices = {"list", "create", "set", "empty", "delete", "fence"}});
+  list.add("NAME", own.name, "name of the bucket to create, set, empty or delete");
   list.add("--r", own.r, "number of owners that must answer a read, or local or each");
   list.add("--w", own.w,
            "number of owners that must hold a write before it is acknowledged, or local (a "
@@ -399,7 +452,7 @@ void declare_bucket(OptionList& list, BucketOptions& own) {
                 "for create: accept writes at other nodes when owners are away");
   list.add_flag("--s3", own.is_s3,
                 "for set with --max-size: mean the S3 bucket, even if another bucket has its name");
-  list.add_flag("--yes", own.is_sure, "for delete: do not ask for a confirmation");
+  list.add_flag("--yes", own.is_sure, "for empty and delete: do not ask for a confirmation");
 }
 
 }  // namespace
@@ -407,7 +460,7 @@ void declare_bucket(OptionList& list, BucketOptions& own) {
 Command bucket_command() {
   return command_with<BucketOptions>(
       {.name = "bucket",
-       .summary = "List the buckets, or create, change or delete one",
+       .summary = "List the buckets, or create, change, empty or delete one",
        .examples = R"(
   cluster-admin bucket create pages --time-to-live 1h
                                               its values expire after an hour
@@ -419,6 +472,7 @@ Command bucket_command() {
                                               keeps the keys that were used last
   cluster-admin bucket set shop --max-rate 1000,10MiB
                                               refuses more requests or bytes per second
+  cluster-admin bucket empty shop --yes       erases its records, and keeps its indexes
   cluster-admin bucket delete pages           asks before it erases the data)"},
       declare_bucket, run_bucket);
 }

@@ -315,6 +315,23 @@ std::expected<std::string, int> send_index_drop(const Options& options, const st
       options, {{"action", "drop"}, {"bucket", bucket}, {"name", name}, {"confirmed", true}});
 }
 
+void wait_for_indexes_of(const Options& options, const std::string& bucket) {
+  ProgressLine line(!options.json);
+  const auto shows_build = [&](const Json& all) {
+    for (const auto& row : all.at("indexes")) {
+      if (row.at("bucket") != bucket || row.at("state") != "building") continue;
+      line.show(index_title(row) + ": " + index_state_cell(row).text);
+      return true;
+    }
+    return false;
+  };
+  for (auto pause = index_poll_period / 10;; pause = std::min(2 * pause, index_poll_period)) {
+    const auto asked = ask_quietly(options, indexes_path);
+    if (!asked || !read_document(asked->body, shows_build).value_or(false)) return;
+    std::this_thread::sleep_for(pause);
+  }
+}
+
 void warn_of_blocked_indexes(const Options& options, const std::vector<std::string>& buckets) {
   const auto asked = ask_quietly(options, indexes_path);
   if (!asked) return;

@@ -19,6 +19,9 @@ namespace coterie::admin_tool {
                                                               const std::string& bucket,
                                                               const std::string& name);
 
+/// Waits while the nodes build an index of the bucket. Returns at once if the user may not ask.
+void wait_for_indexes_of(const Options& options, const std::string& bucket);
+
 /// Prints a warning for each blocked index of these buckets.
 void warn_of_blocked_indexes(const Options& options, const std::vector<std::string>& buckets);
 

@@ -139,8 +139,19 @@ Result<bool> set_s3_bucket(const NodeStatus& status, Order order, const Source& 
 }
 
 Result<topology::Order> deletion_order(const Order& order) {
-  if (field(order, "confirmed") == "true") return topology::DeleteBucket{field(order, "name")};
-  return wrong_order("this erases all data of the bucket, so \"confirmed\" must be true");
+  if (field(order, "confirmed") != "true") {
+    return wrong_order("this erases all data of the bucket, so \"confirmed\" must be true");
+  }
+  if (field(order, "action") == "delete_bucket")
+    return topology::DeleteBucket{field(order, "name")};
+  // A caller who adds a field such as "prefix" expects that some records stay.
+  for (const auto& [key, value] : order) {
+    if (key == "action" || key == "name" || key == "confirmed") continue;
+    return wrong_order("empty_bucket erases all records of the bucket, and takes no \"" + key +
+                       '"');
+  }
+  if (field(order, "name").empty()) return wrong_order("name the bucket in \"name\"");
+  return topology::EmptyBucket{field(order, "name")};
 }
 
 Result<topology::Order> staging_order(Order order, std::uint32_t replicas) {

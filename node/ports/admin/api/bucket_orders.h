@@ -20,8 +20,8 @@ namespace coterie::admin {
 [[nodiscard]] Result<bool> set_s3_bucket(const NodeStatus& status, Order order,
                                          const Source& source);
 
-/// Parses the order "delete_bucket". Its fields are "name" and "confirmed"; the latter must be
-/// true.
+/// Parses the orders "delete_bucket" and "empty_bucket". Their fields are "name" and "confirmed";
+/// the latter must be true.
 [[nodiscard]] Result<topology::Order> deletion_order(const Order& order);
 
 /// Parses the order "stage_bucket", which creates a staging bucket. It has the same fields as

@@ -229,6 +229,10 @@ std::string changes_document(NodeId self, const topology::Answer& answer,
   const Rates& rates = answer.epoch->contents().rates;
   out["rates"] = {{"streams", rate(rates.stream_bytes)}, {"repairs", rate(rates.repair_bytes)}};
   out["begun"] = answer.begun ? Json(*answer.begun) : Json();
+  if (answer.unconfirmed) {
+    out["unconfirmed"] = Json::array();
+    for (const NodeId node : *answer.unconfirmed) out["unconfirmed"].push_back(to_hex(node));
+  }
   return indented(out);
 }
 

@@ -308,7 +308,7 @@ Result<topology::Order> order_of(const NodeStatus& status, const Order& order) {
   if (action == "create_bucket" || action == "set_bucket") {
     return bucket_order(order, status.view->epoch->replicas());
   }
-  if (action == "delete_bucket") return deletion_order(order);
+  if (action == "delete_bucket" || action == "empty_bucket") return deletion_order(order);
   if (action == "stage_bucket") return staging_order(order, status.view->epoch->replicas());
   if (action == "finish_restore") return restore_order(order);
   if (action == "create_file_store") return topology::CreateFileStore{};
@@ -324,7 +324,7 @@ Result<topology::Order> order_of(const NodeStatus& status, const Order& order) {
   if (!is_pause && action != "resume" && action != "abort") {
     return wrong_order(
         "\"action\" should be stage, unstage, clear, commit, abort, pause, resume, create_bucket, "
-        "set_bucket, delete_bucket, stage_bucket, finish_restore, create_file_store, "
+        "set_bucket, empty_bucket, delete_bucket, stage_bucket, finish_restore, create_file_store, "
         "fence_buckets, set_rates or force_lineage");
   }
   const auto change = number_in(order, "change");

@@ -148,7 +148,7 @@ TEST_CASE("a request that waits for a change ends at once when its bucket is del
   next.highest_deleted_bucket = BucketId{3};
   adopt(next);
   world.timers.advance(10ms);
-  CHECK(world.finish() == "the bucket was deleted, or replaced by a restore");
+  CHECK(world.finish() == "the bucket was deleted, emptied, or replaced by a restore");
 }
 
 TEST_CASE("a local request that waits keeps its bytes when the caller changes its own") {

@@ -101,7 +101,7 @@ TEST_CASE("retry rules: which errors are repeated") {
        {unknown_bucket},
        {},
        {.is_bucket_deleted = true},
-       "unknown_bucket (the bucket was deleted, or replaced by a restore)"},
+       "unknown_bucket (the bucket was deleted, emptied, or replaced by a restore)"},
       {"another error in a deleted bucket", {overloaded}, {}, {.is_bucket_deleted = true}, "2 ms"},
   });
 }

@@ -29,4 +29,14 @@ TEST_CASE("a bucket is deleted while a member is away, but only if that member's
   CHECK(joined.error().message.contains("install a newer version"));
 }
 
+TEST_CASE("the answer to emptying a bucket waits for the members, and names those that are away") {
+  RingWorld ring;
+  ring.run_for(std::chrono::seconds(5));
+  ring.at(3).crash();
+  const auto answer = ring.order(ring.at(1), topology::EmptyBucket{"default"});
+  REQUIRE(answer);
+  CHECK(answer->epoch->bucket("default")->id == BucketId{2});
+  CHECK(answer->unconfirmed == std::vector{ring.at(3).identity.node});
+}
+
 }  // namespace coterie::deletion_support_test
