@@ -26,9 +26,11 @@ class WithNodes(unittest.TestCase):
     def setUp(self):
         self.key, self.session = self._testMethodName, coterie.Session()
 
-    def at(self, number, kind="siblings", connect=coterie.Client, **options):
-        """Returns a bucket with R = 1 at one node. It is in the session unless `options` differ."""
-        client = self.enterContext(connect(self.nodes.address(number), discover=False, timeout=3))
+    def at(self, number, kind="siblings", connect=coterie.Client, timeout=3, **options):
+        """Returns a bucket with R = 1 at one node. It is in the session unless `options` differ.
+        The timeout is short, so that refusals come soon. Heavy calls need a longer one."""
+        client = self.enterContext(
+            connect(self.nodes.address(number), discover=False, timeout=timeout))
         return client.bucket(kind, **{"r": 1, "session": self.session} | options)
 
     def cut(self, side):
@@ -107,7 +109,7 @@ class OneSite(WithNodes):
     def test_a_full_token_stays_right_and_gets_cheap_and_short_again(self):
         keys = [f"{self.key}-{number}" for number in range(300)]
         self.cut(3)
-        bucket = self.at(1, "lww")
+        bucket = self.at(1, "lww", timeout=30)
         with concurrent.futures.ThreadPoolExecutor(8) as threads:
             list(threads.map(lambda key: bucket.put(key, "v"), keys))
         bucket.get("another")
@@ -125,7 +127,7 @@ class OneSite(WithNodes):
             puts = [coterie.Request.put(f"{self.key}-{part}-{at}", "v") for at in range(60)]
             return {type(result) for result in bucket.batch(puts)}
 
-        bucket = self.at(1, "lww")
+        bucket = self.at(1, "lww", timeout=30)
         with concurrent.futures.ThreadPoolExecutor(24) as threads:
             self.assertEqual(set().union(*threads.map(fill, range(48))), {coterie.Written})
         self.assertLessEqual(len(self.session.token), 3800)
@@ -135,7 +137,7 @@ class OneSite(WithNodes):
         tokens = []
         for part in range(5):
             session = coterie.Session()
-            self.at(1, "lww", session=session).batch(
+            self.at(1, "lww", timeout=30, session=session).batch(
                 [coterie.Request.put(f"{self.key}-{part}-{at}", "v") for at in range(60)])
             tokens.append(session.token)
         self.session = coterie.Session(".".join(tokens))
