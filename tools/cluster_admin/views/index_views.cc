@@ -31,8 +31,12 @@ std::string index_examples_text(const Json& row, std::string_view why) {
   return out;
 }
 
-std::string spelling_advice(const std::string& path) {
-  return "if that is a surprise, compare the spelling and the case of " + path + " with a record";
+std::string spelling_advice(const Json& row, std::size_t field) {
+  const std::string path = row.at("fields").at(field);
+  const std::string type = field_type_in(row, field);
+  const std::string whole = path + ':' + type;
+  return "if that is a surprise, compare the spelling and the case of " + path + " with a record" +
+         (type == "any" ? "" : ". For a field named " + whole + ", use --field " + whole + ":any");
 }
 
 /// Collects the lines about one index.
@@ -71,7 +75,7 @@ struct IndexRemarks {
             : "if " + path + " is an object, name a field in it: --field " + path + ".NAME");
     if (2 * number(counts, "null") > values) {
       add(number(counts, "null"), "listed as null, because " + path + " is null or missing", "",
-          spelling_advice(path));
+          spelling_advice(row, field));
     }
     const std::uint64_t texts = number(counts, "other_texts") + number(counts, "number_texts") +
                                 number(counts, "time_texts");
@@ -143,7 +147,7 @@ std::string index_remarks(const Json& row) {
   out.add(missing - std::min(missing, not_json + number(fields.at(0), "unfit")),
           first == whole_value_field ? "left out, because there is no member"
                                      : "left out, because there is no field " + first,
-          "no_field", first == whole_value_field ? "" : spelling_advice(first));
+          "no_field", first == whole_value_field ? "" : spelling_advice(row, 0));
   for (std::size_t field = 0; field < fields.size(); ++field)
     out.add_field(field, fields.at(field));
   out.add(number(row, "wide"),
