@@ -158,10 +158,15 @@ Result<Conditions> Conditions::of(const wire::Find& find, const Bucket& bucket,
                                   (find.equal.size() == 1 ? " equal value" : " equal values") +
                                   (has_range ? " and a range" : ""));
   }
-  if (index.form == TermForm::hashed && !out.names_entry_terms()) {
+  if (index.form == TermForm::hashed && out.equal_fields_ < out.entry_fields_) {
     return wrong_query(index, "it finds only equal values, so the query needs one for the field " +
                                   index.fields[find.equal.size()] +
                                   "; for ranges, create an index without --equal-only");
+  }
+  out.has_lists_ = has_field_lists(bucket, index);
+  // A count needs no order, and every record has a value or null in the fields that follow.
+  if (out.has_lists_ && find.shape == wire::RangeShape::count) {
+    out.fields_ = out.entry_fields_ = std::max<std::size_t>(stated, 1);
   }
   for (std::size_t i = 0; i < stated; ++i) {
     const FieldQuery field{index, index.fields[i], index.type_of(i)};
@@ -254,6 +259,17 @@ std::vector<Interval> Conditions::entry_ranges() const {
     } else {
       out.push_back(std::move(range));
     }
+  }
+  return out;
+}
+
+std::vector<Bytes> Conditions::named_entry_terms() const {
+  std::vector<Bytes> out;
+  if (equal_fields_ < (has_lists_ ? 1 : entry_fields_)) return out;
+  for (Interval& range : entry_ranges()) {
+    const std::size_t first = has_lists_ ? bytes_of_values(range.from, 1) : 0;
+    if (first > 0) range.from.resize(first);
+    out.push_back(std::move(range.from));
   }
   return out;
 }

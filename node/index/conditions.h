@@ -34,14 +34,25 @@ class Conditions {
                                                  std::size_t& entry_bytes) const;
   /// Returns the ranges of positions in which all matches lie. They ascend, and do not overlap.
   [[nodiscard]] std::vector<Interval> entry_ranges() const;
-  /// Returns true if each of these ranges has the entries of exactly one term, which is its `from`.
-  [[nodiscard]] bool names_entry_terms() const { return equal_fields_ >= entry_fields_; }
+  /// Returns the terms of these entries, if the query gives an equal value for each of their
+  /// fields.
+  [[nodiscard]] std::vector<Bytes> named_entry_terms() const;
+  /// Returns true if the index has entries only for the first of several fields.
+  [[nodiscard]] bool lacks_later_fields() const { return entry_fields_ < fields_; }
   /// Returns true if the query gives an equal value for each field.
   [[nodiscard]] bool names_terms() const { return equal_fields_ == fields_; }
   /// Returns true if the terms of the entries that have this term may differ.
   [[nodiscard]] bool is_cut(BytesView entry_term) const {
-    return entry_fields_ < fields_ || entry_term.size() == limits::index_entry_term_bytes;
+    return lacks_later_fields() || entry_term.size() == limits::index_entry_term_bytes;
   }
+  /// Returns true if an entry with this term lacks fields that the query needs, although it has
+  /// room for them. That happens only in an index with a list for each field.
+  [[nodiscard]] bool is_partial(BytesView entry_term) const {
+    return has_lists_ && entry_term.size() < limits::index_entry_term_bytes &&
+           bytes_of_values(entry_term, fields_) == 0;
+  }
+  /// Returns the number of the fields whose lists the query may read, or 0 if there are no lists.
+  [[nodiscard]] std::size_t lists() const { return has_lists_ ? fields_ : 0; }
   [[nodiscard]] bool asks_for_null() const;
   [[nodiscard]] std::uint64_t hash(std::uint64_t seed) const;
 
@@ -57,6 +68,7 @@ class Conditions {
   std::size_t entry_fields_ = 0;
   std::size_t equal_fields_ = 0;
   bool descends_ = false;
+  bool has_lists_ = false;
   bool rounds_ = false;  // the entries round long integers, and so do the terms of the results
 };
 

@@ -9,6 +9,7 @@
 
 #include "base/codec.h"
 #include "base/planted.h"
+#include "node/index/field_lists.h"
 #include "storage/walker.h"
 
 namespace coterie::index {
@@ -36,14 +37,23 @@ struct StoredRange {
   KeyRange keys;
 };
 
+/// The list of a later field has two parts: the entries of one group, and those of all groups.
+enum class Part : std::uint8_t { own, shared };
+
+std::vector<Part> parts_of(const wire::IndexScan& scan) {
+  return scan.field == 0 ? std::vector{Part::own} : std::vector{Part::own, Part::shared};
+}
+
 StoredRange stored_range(const KeptIndex& index, const wire::IndexScan& scan,
-                         const wire::IndexRange& range) {
+                         const wire::IndexRange& range, Part part) {
   const BytesView term = range.from.substr(0, range.term_bytes);
-  const Bytes head = stored_prefix(index, term);
+  const BytesView group = part == Part::own ? term : BytesView();
+  const Bytes head = scan.field == 0 ? stored_prefix(index, term)
+                                     : stored_prefix(index, list_head(scan.field, group));
   KeyRange keys{.from = head + Bytes(range.from.substr(term.size())),
                 .to = range.to.starts_with(term) ? head + Bytes(range.to.substr(term.size()))
                                                  : end_of_prefix(head)};
-  if (scan.has_token && !term.empty()) {
+  if (scan.has_token && !term.empty() && scan.field == 0) {
     Bytes of_token = head;
     ByteWriter(of_token).u64_sorted(scan.token);
     keys = {std::max(keys.from, of_token), std::min(keys.to, end_of_prefix(of_token))};
@@ -58,7 +68,8 @@ KeyRange wide_keys(const KeptIndex& index, const wire::IndexScan& scan) {
 }
 
 std::size_t entries_asked(const wire::IndexScan& scan) {
-  return std::clamp<std::size_t>(scan.limit_records, 1, limits::scan_page_records);
+  const std::size_t most = limits::scan_page_records / (scan.field == 0 ? 1 : 2);
+  return std::clamp<std::size_t>(scan.limit_records, 1, most);
 }
 
 /// Skips the entries that would only cost the coordinator a get.
@@ -107,6 +118,39 @@ bool add_entry(KeptIndex::Page& page, Bytes position, std::optional<Bytes> store
   return true;
 }
 
+/// Adds entries to the page. Returns the first position that they do not cover, or nothing.
+Result<Bytes> read_part(const KeptIndex& index, const Store& store, const wire::IndexScan& scan,
+                        Part part, KeptIndex::Page& out) {
+  EntryFilter filter(scan, index.progress.bucket, store.is_at_hand(Space::hints, {}));
+  const std::size_t most = out.reply.entries.size() + entries_asked(scan);
+  Wanted keys{
+      .space = Space::hints, .entries = limits::range_scan_entries, .descends = scan.descends};
+  Bytes next;
+  for (std::size_t i = 0; i < scan.ranges.size() && next.empty() && !out.has_met_damage; ++i) {
+    const StoredRange range = stored_range(
+        index, scan, scan.ranges[scan.descends ? scan.ranges.size() - 1 - i : i], part);
+    const auto position_of = [&range](BytesView key) {
+      return Bytes(range.term).append(key.substr(range.head_bytes));
+    };
+    const auto visit = [&](BytesView key, BytesView value) {
+      if (out.reply.entries.size() == most || filter.is_spent()) {
+        next = position_of(key);
+        return false;
+      }
+      std::optional<Bytes> stored_key;
+      return filter.skips(key, value, stored_key) ||
+             add_entry(out, position_of(key), std::move(stored_key));
+    };
+    keys.key = range.keys.from;
+    keys.to = range.keys.to;
+    if (keys.key >= keys.to) continue;
+    const auto unread = store.skim_some(keys, visit);
+    if (!unread) return std::unexpected(unread.error());
+    if (!unread->empty()) next = position_of(*unread);
+  }
+  return next;
+}
+
 }  // namespace
 
 bool KeptIndex::follows_writes() const {
@@ -153,7 +197,7 @@ Counts KeptIndex::counts_of(BytesView stored_key, const Terms& terms) const {
       terms.all.size() * (entry_overhead_bytes + prefix_bytes + limits::index_tail_bytes +
                           entry_value_bytes(stored_key, terms.expires_ms));
   for (const Bytes& term : terms.all) bytes += secret.empty() ? term.size() : hashed_term_bytes;
-  const bool is_missing = terms.has_value && terms.all.empty();
+  const bool is_missing = terms.has_value && !terms.is_listed();
   Counts out{.entries = std::ssize(terms.all),
              .bytes = static_cast<std::int64_t>(bytes),
              .missing = is_missing ? 1 : 0,
@@ -178,31 +222,14 @@ void KeptIndex::note_flaw(BytesView stored_key, Flaw flaw) {
 }
 
 Result<void> KeptIndex::read(const Store& store, const wire::IndexScan& scan, Page& out) const {
-  EntryFilter filter(scan, progress.bucket, store.is_at_hand(Space::hints, {}));
-  Wanted part{
-      .space = Space::hints, .entries = limits::range_scan_entries, .descends = scan.descends};
-  for (std::size_t i = 0; i < scan.ranges.size() && out.reply.next.empty(); ++i) {
-    const StoredRange range =
-        stored_range(*this, scan, scan.ranges[scan.descends ? scan.ranges.size() - 1 - i : i]);
-    const auto position_of = [&range](BytesView key) {
-      return Bytes(range.term).append(key.substr(range.head_bytes));
-    };
-    const auto visit = [&](BytesView key, BytesView value) {
-      if (out.reply.entries.size() == entries_asked(scan) || filter.is_spent()) {
-        out.reply.next = out.bytes.emplace_back(position_of(key));
-        return false;
-      }
-      std::optional<Bytes> stored_key;
-      return filter.skips(key, value, stored_key) ||
-             add_entry(out, position_of(key), std::move(stored_key));
-    };
-    part.key = range.keys.from;
-    part.to = range.keys.to;
-    if (part.key >= part.to) continue;
-    const auto unread = store.skim_some(part, visit);
-    if (!unread) return std::unexpected(unread.error());
+  for (const Part part : parts_of(scan)) {
+    auto next = read_part(*this, store, scan, part, out);
+    if (!next) return std::unexpected(next.error());
     if (out.has_met_damage) return {};
-    if (!unread->empty()) out.reply.next = out.bytes.emplace_back(position_of(*unread));
+    const bool is_earlier = scan.descends ? *next > out.reply.next : *next < out.reply.next;
+    if (!next->empty() && (out.reply.next.empty() || is_earlier)) {
+      out.reply.next = out.bytes.emplace_back(*std::move(next));
+    }
   }
   const std::size_t most = out.reply.entries.size() + limits::query_wide_records;
   const KeyRange wide = wide_keys(*this, scan);
@@ -232,8 +259,10 @@ std::vector<Wanted> KeptIndex::wanted_by(const wire::IndexScan& scan) const {
                    .bucket = scan.bucket});
   };
   for (const wire::IndexRange& range : scan.ranges) {
-    want(stored_range(*this, scan, range).keys,
-         scan.has_token ? limits::query_passed_entries : entries_asked(scan), scan.descends);
+    for (const Part part : parts_of(scan)) {
+      want(stored_range(*this, scan, range, part).keys,
+           scan.has_token ? limits::query_passed_entries : entries_asked(scan), scan.descends);
+    }
   }
   want(wide_keys(*this, scan), limits::query_wide_records, false);
   return out;

@@ -1,6 +1,7 @@
 #include "node/index/query.h"
 
 #include <algorithm>
+#include <cmath>
 #include <iterator>
 #include <set>
 #include <string>
@@ -17,6 +18,8 @@ namespace {
 
 constexpr std::uint8_t cursor_format = 1;
 constexpr std::size_t first_round_entries = 128;
+/// A query sorts a group itself if that has at most so many times the entries that a round wants.
+constexpr std::size_t sorted_share = 2;
 /// A value counts at least this many bytes towards a page, which limits the siblings in a frame.
 constexpr std::size_t sibling_weight = 64;
 
@@ -59,6 +62,7 @@ void Candidates::add(const wire::IndexScanReply& page) {
 Query::Query(const wire::Find& find, const Index& index, Conditions conditions)
     : index_(index),
       conditions_(std::move(conditions)),
+      lists_(conditions_.lists()),
       bucket_(find.bucket),
       partition_key_(find.partition_key),
       limit_(find.limit_records == 0
@@ -109,6 +113,7 @@ Result<void> Query::resume(BytesView cursor) {
 
 /// Returns true if the entries with the same term as this one are not in the order of the results.
 bool Query::must_sort(BytesView position) const {
+  if (conditions_.is_partial(term_in(position))) return true;
   return shape_ != wire::RangeShape::count && !conditions_.names_terms() &&
          conditions_.is_cut(term_in(position));
 }
@@ -142,24 +147,54 @@ bool Query::is_wanted_key(BytesView key) const {
 }
 
 wire::IndexScan Query::scan() {
-  asked_ = round_.held_until ? beyond(ranges_, *round_.held_until, descends_) : ranges_;
+  const bool has_lists = conditions_.lists() > 0;
+  asked_ = has_lists ? lists_.positions_for(ranges_) : ranges_;
+  if (round_.held_until) asked_ = beyond(std::move(asked_), *round_.held_until, descends_);
   const std::size_t wanted = round_.held_until ? limits::scan_page_records : entries_wanted();
   wire::IndexScan out{.bucket = bucket_,
                       .index = index_.id,
                       .limit_records = static_cast<std::uint32_t>(wanted),
                       .descends = descends_,
-                      .asks_for_null = asks_for_null()};
-  const std::vector<Interval> whole =
-      conditions_.names_entry_terms() ? conditions_.entry_ranges() : std::vector<Interval>();
+                      .asks_for_null = asks_for_null(),
+                      .field = static_cast<std::uint8_t>(lists_.field())};
+  const std::vector<Bytes> terms =
+      lists_.field() > 0 ? std::vector{Bytes(lists_.group())} : conditions_.named_entry_terms();
   for (const Interval& range : asked_) {
     wire::IndexRange& asked = out.ranges.emplace_back(wire::IndexRange{range.from, range.to});
-    for (const Interval& term : whole) {
-      if (range.from.starts_with(term.from)) {
-        asked.term_bytes = static_cast<std::uint16_t>(term.from.size());
-      }
+    for (const Bytes& term : terms) {
+      if (range.from.starts_with(term)) asked.term_bytes = static_cast<std::uint16_t>(term.size());
     }
   }
   return out;
+}
+
+/// Estimates how many entries have the term of `next`, if so many lie before it. Their tokens are
+/// spread evenly. Returns 0 if the query should sort them itself.
+std::size_t Query::group_size(std::size_t entries, BytesView next) const {
+  // A shard can seek the records of one partition key only in the list of the first field.
+  if (!partition_key_.empty()) return 0;
+  const std::uint64_t token = ByteReader(next.substr(term_in(next).size())).u64_sorted();
+  const double passed = std::ldexp(static_cast<double>(descends_ ? ~token : token), -64);
+  return static_cast<std::size_t>(static_cast<double>(entries) / std::max(passed, 1e-9));
+}
+
+Error Query::too_many_to_sort() const {
+  std::string why = "the query would have to sort more than " +
+                    std::to_string(limits::query_sorted_records) + " records. ";
+  if (conditions_.lacks_later_fields()) {
+    why += "Their first field is equal. Give an equal value for each field, or only count";
+    if (index_.form != TermForm::hashed) {
+      why +=
+          ", or drop the index and create it again when all members run a later version than 0.4";
+    }
+  } else {
+    const bool has_lists = conditions_.lists() > 0;
+    why += "Their fields begin with the same " +
+           std::to_string(has_lists ? listed_value_bytes : limits::index_entry_term_bytes) +
+           " bytes. Index shorter values" +
+           (has_lists ? "" : ", give an equal value for each field, or only count");
+  }
+  return {.code = ErrorCode::too_large, .message = "index " + index_.name + ": " + why};
 }
 
 Result<std::optional<std::vector<Bytes>>> Query::choose(Candidates candidates) {
@@ -193,19 +228,24 @@ Result<std::optional<std::vector<Bytes>>> Query::choose(Candidates candidates) {
   if (!is_stuck) {
     std::erase_if(entries, [&](const auto& each) { return !is_before(each.first, round_.bound); });
   }
-  if (entries.size() > limits::query_sorted_records + wanted) {
-    return fail(ErrorCode::too_large,
-                "index " + index_.name + ": the query would have to sort more than " +
-                    std::to_string(limits::query_sorted_records) +
-                    " records. Their fields begin with the same " +
-                    std::to_string(limits::index_entry_term_bytes) +
-                    " bytes or, in a merging bucket, their first field is equal. Give an equal "
-                    "value for each field, or only count");
-  }
-  if (is_stuck) {
+  const bool is_too_many = entries.size() > limits::query_sorted_records + wanted;
+  if (is_stuck || is_too_many) {
+    const std::size_t size = is_too_many ? SIZE_MAX : group_size(entries.size(), *next);
+    const BytesView term = term_in(is_too_many ? nth(0) : *next);
+    round_ = {};
+    if (size > sorted_share * wanted && lists_.enter(term, size)) return std::nullopt;
+    if (is_too_many) return std::unexpected(too_many_to_sort());
     round_ = {.held = std::move(entries), .held_until = descends_ ? *next + '\0' : *next};
     return std::nullopt;
   }
+  if (const BytesView group = lists_.group(); !round_.bound && !group.empty()) {
+    round_.bound = descends_ ? Bytes(group) : end_of_prefix(group);
+  }
+  return keys_to_get(std::move(candidates));
+}
+
+std::vector<Bytes> Query::keys_to_get(Candidates candidates) {
+  std::map<Bytes, Bytes>& entries = candidates.keys_;
   std::vector<Bytes> keys = std::move(candidates.wide_keys_);
   std::erase_if(keys, [this](const Bytes& key) {
     return !is_wanted_key(key) || known_.contains(tail_of(key));
@@ -230,6 +270,7 @@ bool Query::needs(std::size_t place) const {
 }
 
 void Query::on_record(BytesView key, const wire::GetReply& record, TermReader& reader) {
+  ++round_.gets;
   std::optional<Bytes> first;
   std::size_t entry_bytes = 0;
   bool is_first_new = false;
@@ -291,6 +332,12 @@ void Query::keep(Bytes rank, Match match) {
 void Query::end_round() {
   Round round = std::exchange(round_, {});
   ++rounds_;
+  const std::size_t vain_gets = round.gets - round.matches.size();
+  take_matches(std::move(round));
+  lists_.end_round(ranges_, vain_gets);
+}
+
+void Query::take_matches(Round round) {
   if (shape_ == wire::RangeShape::count) {
     count_ += static_cast<std::uint32_t>(round.matches.size());
     return advance_to(round.bound);

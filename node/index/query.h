@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/wire/messages_indexes.h"
 #include "node/index/conditions.h"
+#include "node/index/field_lists.h"
 #include "node/index/term_reader.h"
 
 namespace coterie::index {
@@ -83,6 +84,7 @@ class Query {
     std::optional<Bytes> bound;
     std::vector<Bytes> positions;    // for each chosen key; empty for a record with too many terms
     std::map<Bytes, Match> matches;  // by rank
+    std::size_t gets = 0;
     std::size_t bytes = 0;
     /// Matches from this rank on did not fit into the page.
     std::optional<Bytes> left_out;
@@ -99,12 +101,17 @@ class Query {
   [[nodiscard]] std::size_t room() const;
   [[nodiscard]] std::size_t entries_wanted() const;
   [[nodiscard]] bool is_wanted_key(BytesView key) const;
+  [[nodiscard]] std::size_t group_size(std::size_t entries, BytesView next) const;
+  [[nodiscard]] std::vector<Bytes> keys_to_get(Candidates candidates);
+  [[nodiscard]] Error too_many_to_sort() const;
   void remember(Bytes tail);
   void keep(Bytes rank, Match match);
+  void take_matches(Round round);
   void advance_to(const std::optional<Bytes>& bound);
 
   Index index_;
   Conditions conditions_;
+  ListChoice lists_;
   BucketId bucket_;
   Bytes partition_key_;
   std::size_t limit_;

@@ -5,6 +5,7 @@
 
 #include "base/planted.h"
 #include "base/wire/merging.h"
+#include "node/index/field_lists.h"
 #include "storage/merging/elements.h"
 
 namespace coterie::index {
@@ -22,12 +23,45 @@ FieldValues values_of(const merging::Element& element, const Index& index) {
   return out;
 }
 
-/// Adds the terms of one sibling.
-void add_terms(const FieldValues& values, const Index& index, std::size_t fields, Terms& terms) {
-  for (std::size_t field = 0; field < fields; ++field) {
-    terms.contents.at(field) = std::max(terms.contents.at(field), values.contents.at(field));
+void add_contents(const FieldValues& values, Terms& terms) {
+  std::ranges::transform(terms.contents, values.contents, terms.contents.begin(), std::ranges::max);
+}
+
+void add_text_terms(const FieldValues& values, const Bucket& bucket, const Index& index,
+                    std::vector<Bytes>& terms) {
+  if (has_field_lists(bucket, index)) return add_list_terms(values, index, terms);
+  values.add_entry_terms(index, entry_fields(bucket, index), terms);
+}
+
+/// Adds the terms of a map for the list of a later field.
+void add_map_terms(const Record& record, const Index& index, std::size_t field, Terms& terms) {
+  std::vector<merging::Element> firsts;
+  std::vector<const Sibling*> laters;
+  for (const Sibling& sibling : record.siblings) {
+    const merging::Element element = merging::element_of(sibling);
+    if (element.slot.scope != merging::Scope::map || !element.is_value()) continue;
+    if (element.slot.name == index.fields.front()) firsts.push_back(element);
+    if (element.slot.name != index.fields[field]) continue;
+    laters.push_back(&sibling);
+    FieldValues values;
+    if (element.kind == merging::ElementKind::text) values.add_text(index, field, element.body);
+    add_contents(values, terms);
+    values.finish(field + 1);
+    terms.all.push_back(list_term(field, {}, values.common.at(field).front()));
   }
-  values.add_entry_terms(index, fields, terms.all);
+  // Another copy may have removed the later field without having seen the first one. It then has no
+  // entry, so this copy lists null. That cannot happen if one actor has written both in this order.
+  for (const merging::Element& first : firsts) {
+    const auto follows = [&first](const Sibling* later) {
+      return later->dot.actor == first.sibling->dot.actor &&
+             later->timestamp >= first.sibling->timestamp && !later->is_delete;
+    };
+    if (std::ranges::any_of(laters, follows)) continue;
+    const FieldValues values = values_of(first, index);
+    for (const BytesView group : values.common.front()) {
+      terms.all.push_back(list_term(field, field == 1 ? group : BytesView(), encode_null()));
+    }
+  }
 }
 
 std::uint64_t last_expiry_of(const Record& record) {
@@ -68,10 +102,14 @@ bool has_newer_rival(const Record& record, const Sibling& sibling, bool is_mergi
 
 }  // namespace
 
+bool Terms::is_listed() const {
+  return !all.empty() && !is_list_term(all.front());
+}
+
 Flaw Terms::flaw() const {
   if (is_wide()) return Flaw::wide;
   if (std::ranges::count(contents, Content::unfit) > 0) return Flaw::unfit;
-  if (!has_value || !all.empty()) return Flaw::none;
+  if (!has_value || is_listed()) return Flaw::none;
   return is_json ? Flaw::no_field : Flaw::not_json;
 }
 
@@ -93,7 +131,9 @@ std::vector<Terms> TermReader::terms_of(const Record& record, const Bucket& buck
       out[i].has_value = true;
       out[i].is_json = out[i].is_json && is_json;
       if (!is_text) {
-        add_terms(values_of(element, index), index, 1, out[i]);
+        const FieldValues values = values_of(element, index);
+        add_contents(values, out[i]);
+        values.add_entry_terms(index, 1, out[i].all);
         continue;
       }
       const std::size_t fields = entry_fields(bucket, index);
@@ -102,14 +142,19 @@ std::vector<Terms> TermReader::terms_of(const Record& record, const Bucket& buck
       if (values.is_wide(fields) || out[i].all.size() > limits::index_terms) {
         out[i].all.emplace_back();
       } else {
-        add_terms(values, index, fields, out[i]);
+        add_contents(values, out[i]);
+        add_text_terms(values, bucket, index, out[i].all);
       }
     }
   }
   json_.release();
-  for (Terms& terms : out) {
-    make_set(terms.all);
-    terms.expires_ms = bucket.is_merging() ? 0 : last_expiry_of(record);
+  for (std::size_t i = 0; i < indexes.size(); ++i) {
+    const std::size_t lists = has_field_lists(bucket, *indexes[i]) ? indexes[i]->fields.size() : 0;
+    for (std::size_t field = 1; field < lists; ++field) {
+      add_map_terms(record, *indexes[i], field, out[i]);
+    }
+    make_set(out[i].all);
+    out[i].expires_ms = bucket.is_merging() ? 0 : last_expiry_of(record);
   }
   return out;
 }
@@ -154,7 +199,7 @@ std::size_t TermReader::entry_bytes(BytesView text, const Bucket& bucket) {
     const std::size_t fields = entry_fields(bucket, index);
     const FieldValues values = FieldValues::of(json_, index, fields);
     std::vector<Bytes> terms;
-    if (!values.is_wide(fields)) values.add_entry_terms(index, fields, terms);
+    if (!values.is_wide(fields)) add_text_terms(values, bucket, index, terms);
     make_set(terms);
     bytes += bytes_in(terms, index);
   }

@@ -27,6 +27,8 @@ struct Terms {
   std::uint64_t expires_ms = 0;
 
   [[nodiscard]] bool is_wide() const { return !all.empty() && all.front().empty(); }
+  /// Returns false if the record lacks the first field.
+  [[nodiscard]] bool is_listed() const;
   [[nodiscard]] Flaw flaw() const;
   bool operator==(const Terms&) const = default;
 };

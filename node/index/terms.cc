@@ -123,6 +123,24 @@ Bytes encode_long_integer(const Decimal& number) {
   return out;
 }
 
+/// Returns the size of the value with which these bytes begin. If they end before the value does,
+/// the result is 0 or exceeds their size.
+std::size_t first_value_bytes(BytesView bytes) {
+  if (bytes.empty()) return 0;
+  const Tag tag{bytes[0]};
+  if (tag == Tag::null || tag == Tag::truth) return tag == Tag::null ? 1 : 2;
+  if (tag == Tag::text) {
+    const std::size_t end = bytes.find(BytesView("\0\0", 2));
+    return end == BytesView::npos ? 0 : end + 2;
+  }
+  if (tag != Tag::number || bytes.size() < number_bytes) return 0;
+  ByteReader reader(bytes.substr(double_bytes));
+  if (reader.u16_sorted() != rest_in_digits) return number_bytes;
+  const std::uint32_t digits = reader.u32_sorted();
+  const bool is_negative = bytes < encode_parts(0, 0);
+  return number_bytes + sizeof(digits) + (is_negative ? ~digits : digits);
+}
+
 }  // namespace
 
 Bytes encode_null() {
@@ -228,8 +246,25 @@ void make_set(std::vector<Bytes>& strings) {
   strings.erase(std::unique(strings.begin(), strings.end()), strings.end());
 }
 
+std::size_t bytes_of_values(BytesView term, std::size_t count) {
+  std::size_t bytes = 0;
+  for (; count > 0; --count) {
+    const std::size_t more = first_value_bytes(term.substr(bytes));
+    if (more == 0 || more > term.size() - bytes) return 0;
+    bytes += more;
+  }
+  return bytes;
+}
+
+bool has_field_lists(const Bucket& bucket, const Index& index) {
+  return bucket.is_merging() && index.fields.size() > 1 && index.has_exact_entries &&
+         index.form != TermForm::hashed && !is_planted("index pairs of fields");
+}
+
 std::size_t entry_fields(const Bucket& bucket, const Index& index) {
-  return bucket.is_merging() && !is_planted("index pairs of fields") ? 1 : index.fields.size();
+  const bool has_all =
+      !bucket.is_merging() || has_field_lists(bucket, index) || is_planted("index pairs of fields");
+  return has_all ? index.fields.size() : 1;
 }
 
 Bytes tail_of(BytesView stored_key) {

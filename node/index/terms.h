@@ -47,8 +47,13 @@ enum class Tag : char { null = 0, truth = 1, number = 2, text = 3, end = 4 };
 /// Sorts the strings, and drops the duplicates.
 void make_set(std::vector<Bytes>& strings);
 
-/// Returns how many fields the entries of an index hold. In a merging bucket, two fields of a map
-/// may come from different copies, so that no copy has both. The entries then hold only the first.
+/// Returns the size of the first `count` values of a term, or 0 if it has fewer whole values.
+[[nodiscard]] std::size_t bytes_of_values(BytesView term, std::size_t count);
+
+/// Returns true if the index keeps a list for each field (field_lists.h).
+[[nodiscard]] bool has_field_lists(const Bucket& bucket, const Index& index);
+/// Returns how many fields the entries of an index hold. Without such lists, an index of a merging
+/// bucket has only the first.
 [[nodiscard]] std::size_t entry_fields(const Bucket& bucket, const Index& index);
 
 /// Returns the bytes that identify a record in a position: its token, and a hash of its key.

@@ -108,6 +108,15 @@ class Cluster {
     return expected.count;
   }
 
+  /// Fewer values make larger groups.
+  void keep_values(std::size_t count) {
+    while (values_.size() > count) {
+      values_.erase(values_.begin() + static_cast<std::ptrdiff_t>(random_.below(values_.size())));
+    }
+  }
+
+  std::size_t later_lists = 0;  ///< how many rounds have read the list of a later field
+
  private:
   Copy& any_copy() { return copies_[random_.below(copies_.size())]; }
   const Value& any_value() { return values_[random_.below(values_.size())]; }
@@ -205,6 +214,7 @@ class Cluster {
   /// Asks two copies, which may send short pages.
   Result<Candidates> gather(wire::IndexScan scan) {
     Candidates out(scan.descends);
+    later_lists += scan.field > 0 ? 1 : 0;
     const std::uint64_t away = random_.below(3);
     const auto most = static_cast<std::uint32_t>(1 + random_.below(12));
     if (random_.chance(0.7)) scan.limit_records = std::min(scan.limit_records, most);
@@ -246,6 +256,21 @@ TEST_CASE("queries return what a test of each record returns, in the same order"
     }
   }
   CHECK(results > 500);
+}
+
+TEST_CASE("that holds in the lists of a merging bucket, whose copies differ") {
+  const std::vector<std::string> shapes[] = {{"a", "b"}, {"b", "n.c", "a"}};
+  std::size_t later_lists = 0;
+  for (std::uint64_t seed = 0; seed < (test::is_small() ? 4U : 24U); ++seed) {
+    CAPTURE(seed);
+    Cluster cluster(seed, Resolver::merge, shapes[seed % 2], TermForm::plain);
+    cluster.keep_values(2 + seed % 3);
+    for (int i = 0; i < 120; ++i) cluster.write();
+    cluster.check_entries();
+    for (int i = 0; i < 40; ++i) cluster.check_query();
+    later_lists += cluster.later_lists;
+  }
+  CHECK(later_lists > 100);
 }
 
 }  // namespace coterie::index::model_test

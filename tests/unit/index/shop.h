@@ -18,7 +18,8 @@ struct Shop {
     copy.finish();
   }
 
-  explicit Shop(const Index& definition) : copy(with_definition(epoch_of(), definition)) {
+  explicit Shop(const Index& definition, Resolver resolver = Resolver::siblings)
+      : copy(with_definition(epoch_of(resolver), definition)) {
     copy.finish();
   }
 

@@ -319,7 +319,8 @@ void add_sessions(std::vector<SampleFrame>& out) {
                                 .equal = {{TermType::null}},
                                 .to = QueryValue{TermType::word, "7"},
                                 .includes_to = true});
-  add("index_scan_for_null", IndexScan{.bucket = bucket, .asks_for_null = true, .now_ms = 9});
+  add("index_scan_for_null",
+      IndexScan{.bucket = bucket, .asks_for_null = true, .now_ms = 9, .field = 1});
   add("index_scan_in_session", IndexScan{.bucket = bucket, .for_session = true});
   add("index_scan_reply_in_session", IndexScanReply{.horizon_ms = 9});
   add("tree_roots_reply_with_clock", TreeRootsReply{.states = {TreeState::equal}, .clock_ms = 9});

@@ -1,0 +1,95 @@
+#include "node/index/field_lists.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+
+#include "base/codec.h"
+#include "base/hash.h"
+
+namespace coterie::index {
+namespace {
+
+/// A term in the list of a later field begins with this byte plus the field's place.
+constexpr unsigned char first_list_byte = 16;
+
+}  // namespace
+
+Bytes list_head(std::size_t field, BytesView group) {
+  Bytes out(1, static_cast<char>(first_list_byte + field));
+  ByteWriter(out).u64(group.empty() ? 0 : hash64(group) | 1U);
+  return out;
+}
+
+Bytes list_term(std::size_t field, BytesView group, BytesView value) {
+  return list_head(field, group).append(value.substr(0, listed_value_bytes));
+}
+
+bool is_list_term(BytesView term) {
+  return !term.empty() && static_cast<unsigned char>(term[0]) >= first_list_byte;
+}
+
+void add_list_terms(const FieldValues& values, const Index& index, std::vector<Bytes>& terms) {
+  values.add_entry_terms(index, 1, terms);
+  for (std::size_t field = 1; field < index.fields.size(); ++field) {
+    std::vector<Bytes> whole;
+    values.add_entry_terms(index, field + 1, whole);
+    for (const BytesView term : whole) {
+      const std::size_t bytes = bytes_of_values(term, field);
+      if (bytes == 0 || bytes > group_bytes_most) continue;
+      terms.push_back(list_term(field, term.substr(0, bytes), term.substr(bytes)));
+    }
+  }
+}
+
+/// Returns the start of a bound that the entries of the chosen list can tell apart.
+BytesView ListChoice::listed(BytesView bound) const {
+  const std::size_t most =
+      groups_.empty() ? limits::index_entry_term_bytes : group().size() + listed_value_bytes;
+  const std::size_t bytes = bytes_of_values(bound.substr(0, most), field() + 1);
+  if (bytes == 0) return groups_.empty() ? bound : bound.substr(0, most);
+  return field() + 1 == fields_ ? bound : bound.substr(0, bytes);
+}
+
+std::vector<Interval> ListChoice::positions_for(const std::vector<Interval>& ranges) const {
+  std::vector<Interval> out;
+  for (Interval range : ranges) {
+    if (!groups_.empty()) {
+      range = {std::max(range.from, Bytes(group())), std::min(range.to, end_of_prefix(group()))};
+    }
+    if (range.from >= range.to) continue;
+    range.from.resize(listed(range.from).size());
+    if (const BytesView to = listed(range.to); to != range.to) range.to = end_of_prefix(to);
+    if (!out.empty() && range.from < out.back().to) {
+      out.back().to = std::max(out.back().to, range.to);
+    } else {
+      out.push_back(std::move(range));
+    }
+  }
+  return out;
+}
+
+bool ListChoice::enter(BytesView term, std::size_t records) {
+  const bool can_sort = records <= limits::query_sorted_records;
+  if (field() + 1 >= fields_ || term.size() > group_bytes_most ||
+      bytes_of_values(term, field() + 1) == 0) {
+    return false;
+  }
+  // An estimate may be too high, so only a counted excess overrules the choice to sort.
+  if (term == given_up_ && records != SIZE_MAX) return false;
+  groups_.push_back({Bytes(term), can_sort ? records : SIZE_MAX});
+  return true;
+}
+
+void ListChoice::end_round(const std::vector<Interval>& ranges, std::size_t vain_gets) {
+  while (!groups_.empty() && positions_for(ranges).empty()) groups_.pop_back();
+  for (std::size_t at = 0; at < groups_.size(); ++at) {
+    if (vain_gets > groups_[at].spare_gets) {
+      given_up_ = std::move(groups_[at].term);
+      return groups_.resize(at);
+    }
+    groups_[at].spare_gets -= vain_gets;
+  }
+}
+
+}  // namespace coterie::index
