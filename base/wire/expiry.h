@@ -32,4 +32,40 @@ namespace coterie::wire {
                   "000");
 }
 
+/// Also refuses a time to live in place of an expiry, which would erase the value. Numbers up to
+/// 1000 pass, because programs use them for "in the past". Errors: invalid_argument.
+[[nodiscard]] inline Result<void> check_expiry(std::uint64_t expires_ms) {
+  if (expires_ms <= 1000 || expires_ms >= 1'000'000'000) return check_expiry_unit(expires_ms);
+  return fail(ErrorCode::invalid_argument,
+              "the expiry " + std::to_string(expires_ms) +
+                  " looks like a duration, but it must be milliseconds since 1970; add the present "
+                  "time, or give a time to live instead. To expire the value at once, write 1");
+}
+
+/// Returns a warning for an expiry that passes check_expiry() but seems to have a wrong unit, or an
+/// empty text.
+[[nodiscard]] inline std::string expiry_warning(std::uint64_t expires_ms) {
+  if (expires_ms > 1 && expires_ms <= 1000) {
+    return "the expiry counts milliseconds since 1970, so the value has expired at once; for a "
+           "duration, give a time to live instead";
+  }
+  // In these units, the number is a time between 2001 and 2096.
+  for (const std::uint64_t finer : {1'000U, 1'000'000U}) {
+    if (expires_ms / finer < 1'000'000'000'000 || expires_ms / finer >= 4'000'000'000'000) continue;
+    return "the expiry must be milliseconds since 1970, so the value now lives for a century; "
+           "divide the number by " +
+           std::to_string(finer);
+  }
+  return {};
+}
+
+/// Returns a warning if a time to live is about the time since 1970, or else an empty text.
+[[nodiscard]] inline std::string time_to_live_warning(std::chrono::milliseconds time_to_live,
+                                                      WallTime now) {
+  const auto ahead = time_to_live - now.time_since_epoch();
+  if (ahead < -std::chrono::days(1) || ahead > std::chrono::years(2)) return {};
+  return "the time to live is over 50 years and looks like a time since 1970, but it counts from "
+         "now; subtract the present time";
+}
+
 }  // namespace coterie::wire

@@ -16,8 +16,8 @@ wire_schema = declare_dependency(sources: wire_messages,
   include_directories: include_directories('.', is_system: true), dependencies: flatbuffers)
 
 wire_lib = static_library('coterie_wire',
-  wire_code[0], 'backup.cc', 'batch.cc', 'error_texts.cc', 'feed_cursor.cc', 'fields.cc', 'frame.cc',
-  'frame_builder.cc', 'merging.cc', 'write_names.cc', 'write_window.cc',
+  wire_code[0], 'backup.cc', 'batch.cc', 'empty_ranges.cc', 'error_texts.cc', 'feed_cursor.cc', 'fields.cc',
+  'frame.cc', 'frame_builder.cc', 'merging.cc', 'write_names.cc', 'write_window.cc',
   cpp_args: fuzz_args, include_directories: root, implicit_include_directories: false, override_options: one_unit,
   dependencies: [base, wire_schema])
 wire = declare_dependency(link_with: wire_lib, include_directories: root, dependencies: [base])

@@ -122,7 +122,7 @@ paths:
         - {name: ttl_ms, in: query, schema: {$ref: "#/components/schemas/TimeToLive"}}
         - name: Coterie-Expires-Ms
           in: header
-          description: The value expires at this time, in milliseconds since 1970. It counts instead of `ttl_ms`. A number from 10^9 to 10^11 is refused, because it can only be meant in seconds.
+          description: The value expires at this time, in milliseconds since 1970. It counts instead of `ttl_ms`. A number above 1000 and below 10^11 is refused, because it can only be meant as a duration or in seconds.
           schema: {type: integer, format: int64, minimum: 1}
       requestBody:
         content:
@@ -559,7 +559,7 @@ components:
     ETag: {description: "In a linearizable bucket, the record's revision in quotes. An absent record has the revision 0.", schema: {type: string, pattern: '^"[0-9]+"$'}}
     Session: {description: The next token; present if the request had one., schema: {type: string, pattern: "^[A-Za-z0-9._-]+$", maxLength: 3000}}
     Weak: {description: Present if fewer owners took part than the bucket asks for., schema: {const: "true"}}
-    Warning: {description: "Present in a linearizable Redis database, whose keys this port does not serve. A text for people.", schema: {type: string}}
+    Warning: {description: "A text for people. It names a likely mistake, such as bounds that cannot match, or the use of a linearizable Redis database, whose keys this port does not serve.", schema: {type: string}}
     StandIns: {description: Present if other nodes stood in for owners., schema: {type: string, pattern: "^[0-9]+$"}}
 
   responses:
@@ -577,6 +577,7 @@ components:
       description: A page of a query. It may be short or empty although more follow.
       headers:
         Coterie-Weak: {$ref: "#/components/headers/Weak"}
+        Coterie-Warning: {$ref: "#/components/headers/Warning"}
         Coterie-Session: {$ref: "#/components/headers/Session"}
       content:
         application/json:

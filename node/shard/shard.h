@@ -142,6 +142,7 @@ class Shard final : public TransportHandler {
   [[nodiscard]] const feed::NoteLogs& notes() const { return derived_.feeds.notes(); }
   /// Returns the component that runs queries for client protocols.
   [[nodiscard]] index::Finder& finder() { return derived_.queries; }
+  [[nodiscard]] queries::ShardIndexes& indexes() { return derived_.indexes; }
   /// Returns this shard's incoming streams, so that their rate limit can be set.
   [[nodiscard]] transfer::Streams& streams() { return upkeep_.streams().streams(); }
 

@@ -50,6 +50,12 @@ class Blocking(unittest.TestCase):
         client = self.enterContext(self.connect(f"127.0.0.1:{server.server_port}", discover=False))
         return client.bucket("b", **options)
 
+    def test_a_point_in_time_is_no_time_to_live(self):
+        with self.assertWarnsRegex(coterie.CoterieWarning, "subtract time.time"):
+            coterie.Request.put("k", "v", ttl=datetime.datetime.now().timestamp() + 3600)
+        with self.assertRaisesRegex(TypeError, "not a point in time"):
+            coterie.Request.put("k", "v", ttl=datetime.datetime.now())
+
     def test_values_keep_their_types_and_digits(self):
         bucket = self.bucket(page(""), r=3, sloppy=True)
         list(bucket.find("a/b", 2**64 - 1, True, "1", b"\xff", start=0, end=0.1, prefix="",

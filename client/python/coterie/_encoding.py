@@ -6,16 +6,19 @@ import json
 import math
 import operator
 import re
+import time
 import urllib.parse
+import warnings
 from typing import Any
 
-from .errors import invalid
+from .errors import CoterieWarning, invalid
 
 #: A key or a value. A str stands for its UTF-8 bytes.
 Data = str | bytes
 #: A time span. A number counts seconds.
 Seconds = float | datetime.timedelta
 
+_DAY = 86400
 _DAMAGED_CONTEXT = "the context is damaged; pass the one that a read has returned"
 
 
@@ -56,6 +59,9 @@ def to_int64(number: int) -> str:
 
 
 def to_seconds(span: Seconds) -> float:
+    if isinstance(span, datetime.date):
+        raise TypeError("a time span must be seconds or a timedelta, not a point in time; "
+                        "subtract the present time")
     return span.total_seconds() if isinstance(span, datetime.timedelta) else float(span)
 
 
@@ -64,6 +70,9 @@ def to_ms(ttl: Seconds) -> int:
     seconds = to_seconds(ttl)
     if not 0 < seconds < math.inf:
         raise invalid(f"a time to live must be positive and finite, but it is {ttl}")
+    if -_DAY < seconds - time.time() < 730 * _DAY:
+        warnings.warn("the time to live is over 50 years and looks like a time since 1970, but it "
+                      "counts from now; subtract time.time()", CoterieWarning)
     return max(1, round(seconds * 1000))
 
 

@@ -8,6 +8,7 @@
 
 #include "base/env/mailbox.h"
 #include "base/random.h"
+#include "base/wire/empty_ranges.h"
 #include "node/accounts/accounts.h"
 #include "node/common/ring_view.h"
 #include "node/config/host_rules.h"
@@ -33,6 +34,8 @@ struct Context {
   NodeId self;
   ShardIndex shard;
   std::function<const RingView&()> view;
+  /// Says what this shard has in a field of an index.
+  std::function<wire::FieldSample(const Index&, std::size_t)> sample_field;
   std::size_t value_bytes = 0;           ///< the limit of a value
   std::size_t register_value_bytes = 0;  ///< in a linearizable bucket, except in a batch
   std::size_t unread_bytes = 0;  ///< the limit of the answers that clients have not read yet

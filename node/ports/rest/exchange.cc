@@ -229,12 +229,15 @@ std::string Exchange::warning() const {
          "keys, use the Redis port";
 }
 
+void Exchange::warn(std::string_view text) {
+  if (!text.empty()) warnings_.append(warnings_.empty() ? "" : ". Also, ").append(text);
+}
+
 void Exchange::respond(int status, std::string_view lines, BytesView body) {
   if (lifeline_.is_cut()) return;
   Bytes more;
-  if (const std::string text = warning(); !text.empty()) {
-    more.append("Coterie-Warning: ").append(text).append("\r\n");
-  }
+  warn(warning());
+  if (!warnings_.empty()) more.append("Coterie-Warning: ").append(warnings_).append("\r\n");
   if (session_) more += session_line(lines.size() + more.size());
   if (!more.empty()) lines = more.insert(0, lines);
   connection_.begin_answer(status, lines, request_.method == "HEAD" ? BytesView() : body,
@@ -253,6 +256,7 @@ void Exchange::refuse(const Error& error, std::string_view lines, int status) {
     connection_.send(failure_document(error));
     return end();
   }
+  warnings_.clear();  // they describe what the request would have done
   if (status == 0) status = status_of(error);
   Bytes all = head().append(lines);
   if (status == 401) all += "WWW-Authenticate: Basic realm=\"Coterie\", charset=\"UTF-8\"\r\n";

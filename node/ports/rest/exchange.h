@@ -63,6 +63,8 @@ class Exchange {
   [[nodiscard]] bool is_hurried() const { return is_hurried_; }
   /// Returns the text of the header Coterie-Warning, which respond() adds, or an empty text.
   [[nodiscard]] std::string warning() const;
+  /// Adds a text to that header, unless it is empty.
+  void warn(std::string_view text);
 
   /// Returns true if the result is good. Otherwise it answers with the error.
   template <class T>
@@ -110,6 +112,7 @@ class Exchange {
   const Bucket* bucket_ = nullptr;
   std::optional<session::Memory> session_;
   Bytes body_;
+  std::string warnings_;
   std::size_t counted_bytes_ = 0;  // this request's share of Context::body_bytes
   bool reads_body_ = false;
   bool is_hurried_ = false;

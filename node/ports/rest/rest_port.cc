@@ -131,6 +131,10 @@ struct ShardState {
                 .self = parts.shard.options().node,
                 .shard = parts.shard.options().shard,
                 .view = [&shard = parts.shard]() -> const RingView& { return shard.view(); },
+                .sample_field =
+                    [&shard = parts.shard](const Index& index, std::size_t field) {
+                      return shard.indexes().sample(index, field);
+                    },
                 .value_bytes = parts.shard.options().value_bytes,
                 .register_value_bytes = parts.shard.options().register_value_bytes,
                 .unread_bytes = parts.shard.options().memory.unread_bytes,

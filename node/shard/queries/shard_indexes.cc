@@ -79,6 +79,23 @@ void ShardIndexes::take_step() {
   if (steps_.has_work()) walker_.wake_after(pause);
 }
 
+wire::FieldSample ShardIndexes::sample(const Index& definition, std::size_t field) {
+  using index::Content;
+  const auto kept = indexes_.kept().find(definition.id);
+  if (kept == indexes_.kept().end() || kept->second.progress.is_outdated ||
+      definition.type_of(field) != FieldType::any) {
+    return {};
+  }
+  const index::Counts& counts = kept->second.counts();
+  const std::int64_t texts = counts.of(field, Content::text) +
+                             counts.of(field, Content::number_text) +
+                             counts.of(field, Content::time_text);
+  const std::int64_t lacking =
+      counts.missing +
+      (field == 0 ? 0 : counts.of(field, Content::null) + counts.of(field, Content::unfit));
+  return {.has_texts = texts > 0, .has_others = counts.values > texts + lacking};
+}
+
 std::uint64_t ShardIndexes::lowest_horizon_ms() {
   replica::Horizons& horizons = parts_.held.horizons();
   horizons.want(parts_.clock.now());

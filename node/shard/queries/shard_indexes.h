@@ -6,6 +6,7 @@
 
 #include "base/env/alarm.h"
 #include "base/log.h"
+#include "base/wire/empty_ranges.h"
 #include "node/index/index_steps.h"
 #include "node/index/indexes.h"
 #include "node/shard/copies/held_copies.h"
@@ -39,6 +40,8 @@ class ShardIndexes {
   [[nodiscard]] const index::Indexes& indexes() const { return indexes_; }
   /// Errors: those of index::Indexes::read(), and `unavailable` if the store has stopped.
   [[nodiscard]] Result<void> read(const wire::IndexScan& scan, index::KeptIndex::Page& out);
+  /// Says what the records of this shard have in a field. It knows only fields without a type.
+  [[nodiscard]] wire::FieldSample sample(const Index& definition, std::size_t field);
 
  private:
   [[nodiscard]] std::uint64_t lowest_horizon_ms();

@@ -5,11 +5,13 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "base/wire/empty_ranges.h"
 #include "base/wire/stretched.h"
 #include "node/ports/rest/exchange.h"
 #include "node/ports/rest/formats/json.h"
 #include "node/ports/rest/formats/queries.h"
 #include "node/service/session_step.h"
+#include "ring/indexes/definitions.h"
 
 namespace coterie::rest {
 namespace {
@@ -17,6 +19,21 @@ namespace {
 std::string_view terms_word(TermForm form) {
   if (form == TermForm::hashed) return "hashed";
   return form == TermForm::shown ? "shown" : "plain";
+}
+
+/// Adds a warning if the whole query has found nothing, and the cause seems to be a mistake.
+void explain_no_match(Exchange& exchange, const QueryValues& values, const wire::FindReply& page) {
+  const Parameters& asked = exchange.parameters();
+  if (!page.entries.empty() || page.count > 0 || !page.cursor.empty() || !asked.cursor.empty())
+    return;
+  const auto definition = find_index(exchange.bucket(), asked.index);
+  if (!definition) return;
+  exchange.warn(
+      wire::why_no_match(find_of(exchange.bucket().id, values, asked), [&](std::size_t field) {
+        return field < (*definition)->fields.size()
+                   ? exchange.context().sample_field(**definition, field)
+                   : wire::FieldSample{};
+      }));
 }
 
 }  // namespace
@@ -58,10 +75,12 @@ void run_query(Exchange& exchange) {
   find.session = step.demand();
   exchange.context().finder.find(
       find, stretched(limits::request_deadline_default),
-      exchange.lifeline().guard([&exchange, step](const Result<wire::FindReply>& page) {
-        if (!exchange.accepts(step.take(page))) return;
-        exchange.respond(page_document(*page, exchange.parameters().shape), page->weak);
-      }));
+      exchange.lifeline().guard(
+          [&exchange, step, given = *values](const Result<wire::FindReply>& page) {
+            if (!exchange.accepts(step.take(page))) return;
+            explain_no_match(exchange, given, *page);
+            exchange.respond(page_document(*page, exchange.parameters().shape), page->weak);
+          }));
 }
 
 }  // namespace coterie::rest

@@ -119,6 +119,10 @@ void write_key(Exchange& exchange, RecordRequest::Kind kind) {
       !exchange.accepts(records.check(write))) {
     return;
   }
+  exchange.warn(write.expires_ms != 0
+                    ? wire::expiry_warning(write.expires_ms)
+                    : wire::time_to_live_warning(std::chrono::milliseconds(write.ttl_ms),
+                                                 exchange.arrival()));
   if (write.expires_ms != 0) {
     const WallTime now = exchange.context().loop.clock.wall_now();
     write.ttl_ms =

@@ -6,6 +6,7 @@
 
 #include "base/codec.h"
 #include "base/text/base64.h"
+#include "base/wire/empty_ranges.h"
 #include "base/wire/key_order.h"
 #include "base/wire/stretched.h"
 #include "node/ports/rest/exchange.h"
@@ -293,6 +294,8 @@ void read_range(Exchange& exchange) {
   if (!exchange.may(accounts::Role::read, exchange.parameters().key)) return;
   auto sort_keys = sort_keys_of(exchange.parameters());
   if (!exchange.accepts(sort_keys)) return;
+  const Parameters& asked = exchange.parameters();
+  exchange.warn(wire::why_no_sort_keys(asked.from, asked.to, asked.prefix));
   auto place = place_of(exchange, *sort_keys);
   if (exchange.accepts(place))
     exchange.run(std::make_unique<RangeJob>(exchange, *std::move(sort_keys), *std::move(place)));
