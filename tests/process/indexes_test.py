@@ -6,6 +6,8 @@ import os
 import pathlib
 import random
 import sys
+import tempfile
+import time
 import unittest
 
 import httpx
@@ -206,6 +208,50 @@ class Indexes(unittest.TestCase):
         answer = port.put("/keys/a", content="{}", headers={"Coterie-Expires-Ms": "1801436400"})
         self.assertIn("looks like seconds", answer.json()["error"]["message"])
         self.assertEqual(find("ann"), ["a", "b", "c"])
+
+    def test_numbers_and_bounds_that_mislead_are_named(self):
+        nodes, _ = self.local("--nodes 1", "orders", 0)
+        port = self.enterContext(httpx.Client(
+            base_url=f"http://{nodes.address(1)}/v1/buckets/orders", timeout=PATIENCE,
+            trust_env=False))
+        for key in "abcdefgh":
+            port.put(f"/keys/{key}", content='{"total":5,"code":"5"}').raise_for_status()
+        nodes.admin("index create orders by --field total --field code --wait")
+
+        def warning(method, path, **request):
+            answer = port.request(method, path, **request)
+            answer.raise_for_status()
+            return answer.headers.get("Coterie-Warning", "")
+
+        self.assertIn("pass a number", warning("POST", "/indexes/by", json={"equal": ["5"]}))
+        self.assertIn("pass a text", warning("POST", "/indexes/by", json={"equal": [5, 5]}))
+        self.assertEqual(warning("POST", "/indexes/by", json={"equal": [6, "5"]}), "")
+        self.assertIn("swap", warning("GET", "/indexes/by?from=20&to=5&only=count"))
+        self.assertIn("swap", warning("GET", "/keys?key=a&from=z&to=b&descending=true"))
+        now_ms = int(time.time()) * 1000
+        self.assertIn("subtract", warning("PUT", f"/keys/x?ttl_ms={now_ms}"))
+        self.assertIn("divide",
+                      warning("PUT", "/keys/x", headers={"Coterie-Expires-Ms": f"{now_ms}000"}))
+        answer = port.put("/keys/a", headers={"Coterie-Expires-Ms": "3600000"})
+        self.assertIn("looks like a duration", answer.json()["error"]["message"])
+
+        for words, expected, text in (
+                ("export a --from z --to b", 0, "swap"),
+                ("export a --limit 010", 0, "means 8"),
+                ("export a --limit 1,000", 2, "only digits"),
+                ("add x 99999999999999999999", 2, "64 bits"),
+                ("put a b --if-revision=", 2, "give a revision"),
+                ("get a --deadline 5000", 0, "; write 5000ms"),
+                (f"put x y --time-to-live {now_ms}ms", 0, "subtract")):
+            code, _, errors = run([COTERIE, *words.split(), "-b", "orders", "--seed",
+                                   nodes.address(1, "client")])
+            self.assertEqual(code, expected, errors)
+            self.assertIn(text, errors)
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        code, _, errors = run([ADMIN, "backup", folder, "--max-pause=2s",
+                               "--rate=64000000", "--node", nodes.address(1, "admin")])
+        self.assertEqual(code, 0, errors)
+        self.assertIn("counts megabytes", errors)
 
     def test_a_drop_erases_the_entries_and_a_restore_builds_them_again(self):
         nodes, orders = self.local("--nodes 1", "orders", 300)

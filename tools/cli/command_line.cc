@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <charconv>
 #include <cmath>
 #include <cstdio>
@@ -12,6 +13,9 @@
 
 #include <CLI/CLI.hpp>
 
+#include "base/env/posix/system.h"
+#include "base/text/text.h"
+#include "base/wire/expiry.h"
 #include "tools/cli/error_json.h"
 #include "tools/cli/time_text.h"
 
@@ -77,11 +81,55 @@ void print_json(const std::string& mistake) {
 }
 
 void warn_of_bare_number(const std::string& option, const std::string& number,
-                         std::chrono::milliseconds unit) {
-  const bool is_ms = unit == std::chrono::milliseconds(1);
-  const std::string advice = is_ms ? number + "s for seconds, or " + number + "ms" : number + "s";
+                         const TimeRule& rule) {
+  const bool is_ms = rule.unit == std::chrono::milliseconds(1);
+  std::string advice = number + (is_ms ? "ms" : "s");
+  if (is_ms && count_of(number + "s", rule)) advice.insert(0, number + "s for seconds, or ");
   std::fprintf(stderr, "warning: %s %s means %s %s; write %s\n", option.c_str(), number.c_str(),
                number.c_str(), is_ms ? "ms" : "s", advice.c_str());
+}
+
+/// CLI11 reads whole numbers as C does: 010 is 8, and a number that does not fit becomes another.
+/// Returns what is wrong with `text`, or an empty text. It warns if the value may surprise.
+std::string check_whole_number(const std::string& option, const std::string& text, bool is_signed) {
+  const auto warn = [&option](const std::string& what) {
+    std::fprintf(stderr, "warning: %s %s\n", option.c_str(), what.c_str());
+  };
+  if (text.empty()) {
+    warn("is empty; give a number");
+    return {};
+  }
+  char* end = nullptr;
+  errno = 0;
+  const std::string read = is_signed ? std::to_string(std::strtoll(text.c_str(), &end, 0))
+                                     : std::to_string(std::strtoull(text.c_str(), &end, 0));
+  const bool overflows = errno == ERANGE;
+  if (*end == '_' || *end == '\'') return {};  // newer versions of CLI11 allow these separators
+  if (*end != '\0') {
+    return "\"" + text + "\" must be a whole number: only digits, without a unit or a leading zero";
+  }
+  if (overflows && is_signed) return text + " does not fit into 64 bits";
+  const std::string_view digits = trimmed(text, " +-");
+  if (!is_signed && (overflows || (text.contains('-') && read != "0"))) {
+    warn(text + " is out of range, and counts as " + read);
+  } else if (digits.starts_with('0') && whole_number(digits).value_or(0) > 7) {
+    warn(text + " is octal, and means " + read + "; write it without leading zeros");
+  }
+  return {};
+}
+
+void check_whole_numbers(CLI::App& command) {
+  for (CLI::Option* option : command.get_options()) {
+    const std::string type = option->get_type_name();
+    const std::string_view name = cut_at(type, ':').first;
+    if (name != "INT" && name != "UINT") continue;
+    // Unlike a check, a transformation runs before the check of the option's range.
+    option->transform(CLI::Validator(
+        [option, is_signed = name == "INT"](const std::string& text) {
+          return check_whole_number(option->get_name(), text, is_signed);
+        },
+        ""));
+  }
 }
 
 constexpr std::size_t help_columns = 80;
@@ -131,7 +179,11 @@ std::string wrapped(const std::string& text, std::size_t columns) {
 void speak_plainly(CLI::App& app) {
   const auto formatter = std::make_shared<HelpFormatter>();
   app.formatter(formatter);
-  for (auto* command : app.get_subcommands({})) command->formatter(formatter);
+  check_whole_numbers(app);
+  for (auto* command : app.get_subcommands({})) {
+    command->formatter(formatter);
+    check_whole_numbers(*command);
+  }
   app.failure_message([](const CLI::App* root, const CLI::Error& error) {
     const auto given = root->get_subcommands();
     const std::string command = given.empty() ? "" : " " + given.front()->get_name();
@@ -189,7 +241,10 @@ void take_time(CLI::Option& option, const TimeRule& rule) {
         if (!parse_time(text, rule.unit)) write_plainly(text);
         const auto count = count_of(text, rule);
         if (!count) return count.error().message;
-        if (is_bare_number(text)) warn_of_bare_number(option.get_name(), text, rule.unit);
+        if (is_bare_number(text)) warn_of_bare_number(option.get_name(), text, rule);
+        const std::string doubt =
+            wire::time_to_live_warning(*parse_time(text, rule.unit), SystemClock().wall_now());
+        if (!doubt.empty()) std::fprintf(stderr, "warning: %s\n", doubt.c_str());
         text = *count;
         return std::string();
       },

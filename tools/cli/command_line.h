@@ -18,8 +18,8 @@ class Option;
 namespace coterie::tool {
 
 /// Makes `app` and its subcommands report usage errors briefly: the program's name, what is wrong,
-/// and which --help to read. Also word-wraps the help text. Call this after all subcommands have
-/// been added.
+/// and which --help to read. Also word-wraps the help text, and checks how whole numbers are
+/// written. Call this after all subcommands and options have been added.
 void speak_plainly(CLI::App& app);
 
 /// Wraps `text` at word boundaries so that no line is longer than `columns`. Lines that begin with

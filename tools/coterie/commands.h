@@ -36,6 +36,10 @@ namespace coterie::tool {
 [[nodiscard]] Exit run_dry_import(const Arguments& arguments);
 [[nodiscard]] Exit run_export(const Arguments& arguments, client::Client& client);
 [[nodiscard]] Exit run_find(const Arguments& arguments, client::Client& client);
+/// Prints a warning if no sort key can lie in the range of `export`.
+void warn_of_empty_range(const Arguments& arguments);
+/// Prints a warning if `find` seems to have found nothing because of a mistake.
+void explain_no_match(const Arguments& arguments, client::Client& client);
 
 [[nodiscard]] client::Key key_of(const Arguments& arguments);
 [[nodiscard]] client::Range range_of(const Arguments& arguments);

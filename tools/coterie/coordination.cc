@@ -18,7 +18,11 @@ void add_conditions(CLI::App& put, Coordination& out) {
   put.add_option("--if-revision", out.if_revision,
                  "write only if the key still has this revision, which coterie get --json prints; "
                  "0 means no value. The bucket must be linearizable")
-      ->excludes(absent);
+      ->excludes(absent)
+      // CLI11 takes an empty text for no option, so an unset variable would remove the condition.
+      ->check([](const std::string& text) {
+        return text.empty() ? "is empty; give a revision, or 0 for a key without a value" : "";
+      });
 }
 
 void add_amount(CLI::App& add, Coordination& out) {

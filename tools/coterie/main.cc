@@ -65,6 +65,7 @@ Exit run(Arguments arguments) {
     case Command::compare:
       return run_import_or_compare(arguments, *client);
     case Command::export_:
+      warn_of_empty_range(arguments);
       return run_export(arguments, *client);
     case Command::find:
       return run_find(arguments, *client);

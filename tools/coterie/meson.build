@@ -10,7 +10,7 @@ tool_arguments_lib = static_library('coterie_tool_arguments', 'arguments.cc', 'c
 # Millions of records pass through this library, so it is compiled with the optimization of the build.
 tool_lib = static_library('coterie_tool',
   'interruption.cc', 'one_key.cc', 'output.cc', 'progress.cc', 'remove_range.cc',
-  'guard_process.cc', 'process_tree.cc', 'run_changes.cc', 'run_lock.cc', 'outage.cc',
+  'guard_process.cc', 'process_tree.cc', 'run_changes.cc', 'run_lock.cc', 'outage.cc', 'empty_results.cc',
   'bulk/bulk.cc', 'bulk/export.cc', 'bulk/import.cc', 'bulk/record_flow.cc', 'bulk/run_export.cc',
   'bulk/record_writer.cc', 'bulk/redis_export.cc', 'bulk/summary.cc',
   'files/byte_source.cc', 'files/columns.cc', 'files/csv_rows.cc', 'files/csv_shape.cc',

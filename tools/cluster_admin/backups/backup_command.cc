@@ -12,6 +12,8 @@
 #include "base/wire/snapshot_limits.h"
 #include "tools/backup/live_copy.h"
 #include "tools/backup/snapshot_copy.h"
+#include "tools/cli/command_line.h"
+#include "tools/cli/time_text.h"
 #include "tools/cluster_admin/backups/backup_parts.h"
 #include "tools/cluster_admin/commands.h"
 #include "tools/cluster_admin/views/json.h"
@@ -336,10 +338,6 @@ int run_backup(const Options& options, const BackupOptions& own) {
   }
   if (auto fit = check_directory_path(own.directory); !fit)
     return backup_error(options, fit.error());
-  if (const auto most = limits::snapshot_pause_most.count();
-      own.max_pause_ms < 0 || own.max_pause_ms > most) {
-    return usage_error(options, "--max-pause must be between 1 and " + std::to_string(most));
-  }
   const auto pace = pace_of(options, own.rate);
   if (!pace) return pace.error();
   const auto keys = keys_of(options, own.key_file);
@@ -393,11 +391,13 @@ Command backup_command() {
         add_rate_option(list, own.rate);
         list.add_flag("--no-snapshot", own.skips_snapshot,
                       "read the live data; the backup may then have only a part of a transaction");
-        list.add("--max-pause", own.max_pause_ms,
-                 "how many milliseconds clients may wait for the snapshot; the default is " +
-                     std::to_string(limits::snapshot_pause.count()) + ", or " +
-                     std::to_string(limits::snapshot_pause_with_sites.count()) +
-                     " with several sites");
+        tool::take_time(
+            list.add("--max-pause", own.max_pause_ms,
+                     "how long clients may wait for the snapshot; the default is " +
+                         tool::time_text(limits::snapshot_pause) + ", or " +
+                         tool::time_text(limits::snapshot_pause_with_sites) +
+                         " with several sites"),
+            {.unit = std::chrono::milliseconds(1), .most = limits::snapshot_pause_most});
       },
       run_backup);
 }

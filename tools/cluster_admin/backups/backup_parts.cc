@@ -37,6 +37,11 @@ void add_rate_option(OptionList& list, int& megabytes) {
 
 std::expected<backup::Pace, int> pace_of(const Options& options, int megabytes) {
   if (megabytes < 0) return std::unexpected(usage_error(options, "--rate cannot be negative"));
+  if (megabytes >= 100'000) {
+    complain(options, exit_well,
+             "warning: --rate counts megabytes per second, not bytes, so " +
+                 std::to_string(megabytes) + " limits nothing");
+  }
   return backup::Pace(static_cast<std::uint64_t>(megabytes) * 1'000'000);
 }
 
