@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <chrono>
+#include <memory>
 #include <utility>
+#include <vector>
 
 #include "base/limits.h"
 
@@ -73,6 +75,45 @@ void report_to_flow(RecordFlow& flow, RecordFlow::Job& job, const BulkOptions& o
   };
 }
 
+/// Passes on the records of a source, and notices neighbours with the same key. An export writes
+/// siblings in that way.
+class Neighbours {
+ public:
+  using Group = std::shared_ptr<const std::vector<FileRecord>>;
+
+  explicit Neighbours(RecordFlow::Source source) : source_(std::move(source)) {}
+
+  Result<std::optional<FileRecord>> next() {
+    if (group_ == nullptr || taken_ == group_->size()) {
+      if (!ahead_) ahead_ = source_();
+      if (!*ahead_ || !**ahead_) return *ahead_;
+      read_group();
+    }
+    return (*group_)[taken_++];
+  }
+  /// Returns the records with the key of the last record, including that one.
+  [[nodiscard]] const Group& group() const { return group_; }
+
+ private:
+  void read_group() {
+    // Each owner may have accepted the most siblings that a put allows.
+    constexpr std::size_t group_most = 16 * limits::siblings_most;
+    std::vector<FileRecord> records;
+    do {
+      records.push_back(std::move(***ahead_));
+      ahead_ = source_();
+    } while (*ahead_ && **ahead_ && (**ahead_)->key == records[0].key &&
+             (**ahead_)->sort_key == records[0].sort_key && records.size() < group_most);
+    group_ = std::make_shared<const std::vector<FileRecord>>(std::move(records));
+    taken_ = 0;
+  }
+
+  RecordFlow::Source source_;
+  std::optional<Result<std::optional<FileRecord>>> ahead_;
+  Group group_;
+  std::size_t taken_ = 0;
+};
+
 }  // namespace
 
 RecordFlow import_flow(BulkOptions options, RecordCalls& calls, RecordFlow::Source source,
@@ -100,18 +141,32 @@ RecordFlow import_flow(BulkOptions options, RecordCalls& calls, RecordFlow::Sour
 
 RecordFlow compare_flow(const BulkOptions& options, RecordCalls& calls, RecordFlow::Source source,
                         const Clock& clock) {
-  const auto perform = [bucket = options.bucket, &calls](RecordFlow& flow, RecordFlow::Job& job) {
+  const auto neighbours = std::make_shared<Neighbours>(std::move(source));
+  const auto perform = [bucket = options.bucket, &calls, neighbours](RecordFlow& flow,
+                                                                     RecordFlow::Job& job) {
+    // The flow makes the first attempt before it reads the next record.
+    if (job.neighbours == nullptr) job.neighbours = neighbours->group();
     calls.get(key_of(bucket, job.record), false, [&flow, &job](Result<client::GetResult> found) {
       if (!found) return flow.failed(job, found.error());
       if (!found->is_found()) return flow.different(job, &Tally::missing, "missing");
-      const auto is_equal = [&job](const auto& each) {
-        return each.type == job.record.type && each.value == job.record.value;
-      };
-      if (std::ranges::all_of(found->siblings, is_equal)) return flow.good(job);
+      bool has_own = false;
+      bool has_other = false;
+      for (const client::Sibling& stored : found->siblings) {
+        const auto is_equal = [&stored](const FileRecord& record) {
+          return stored.type == record.type && stored.value == record.value;
+        };
+        has_own |= is_equal(job.record);
+        has_other |= std::ranges::none_of(*job.neighbours, is_equal);
+      }
+      if (has_own && !has_other) return flow.good(job);
       flow.different(job, &Tally::different, "different");
     });
   };
-  return {options.flow, {.source = std::move(source), .perform = perform, .clock = clock}};
+  RecordFlow::Options unordered = options.flow;
+  unordered.keeps_order = false;
+  return {
+      unordered,
+      {.source = [neighbours] { return neighbours->next(); }, .perform = perform, .clock = clock}};
 }
 
 }  // namespace coterie::tool

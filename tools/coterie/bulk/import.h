@@ -24,7 +24,7 @@ struct BulkOptions {
                                      RecordFlow::Source source, const Clock& clock);
 
 /// Returns a flow that compares the records of a file with those in the cluster, byte for byte. If
-/// a key has concurrent values, each of them must equal the value in the file.
+/// a key has concurrent values, the file must have each of them, in lines that follow each other.
 [[nodiscard]] RecordFlow compare_flow(const BulkOptions& options, RecordCalls& calls,
                                       RecordFlow::Source source, const Clock& clock);
 

@@ -6,6 +6,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -66,6 +67,8 @@ class RecordFlow {
     // These two describe an import's first attempt that may have been executed.
     WallTime began;                         // by the clocks of the cluster
     std::optional<client::Context> before;  // nullopt if it has not read the key
+    /// For a comparison: the records with this key that stand together in the input.
+    std::shared_ptr<const std::vector<FileRecord>> neighbours;
   };
   struct Options {
     std::size_t in_flight = 128;
