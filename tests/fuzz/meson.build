@@ -12,6 +12,8 @@ http_counted = not get_option('fuzz') ? [] : declare_dependency(link_args: first
 values_counted = not get_option('fuzz') ? [] : declare_dependency(link_args: first_wins,
   sources: files('../../node/ports/redis/formats/hyperloglog.cc', '../../node/ports/redis/lua/message_pack.cc',
     '../../node/ports/redis/lua/structs.cc'))
+dumps_counted = not get_option('fuzz') ? [] : declare_dependency(link_args: first_wins,
+  sources: files('../../tools/coterie/files/backslash_csv.cc', '../../tools/coterie/files/json_objects.cc'))
 notes_counted = declare_dependency(
   sources: files('../../node/feed/note_format.cc', '../../tools/coterie/collect/log_cursor.cc'))
 slices_counted = declare_dependency(
@@ -23,6 +25,7 @@ fuzz_targets = [
   ['checkpoint_notes', [replica, ring, storage_fakes, slices_counted]],
   ['codec', [base]],
   ['context', [storage]],
+  ['dumps', [tool, json_library, dumps_counted]],
   ['epoch', [ring]],
   ['eviction', [eviction]],
   ['feed', [wire, notes_counted]],

@@ -45,6 +45,7 @@ foreach name, options : {
   'empty_bucket': {},
   'faults': {'needs': load},
   'files': {},
+  'moving_in': {},
   'first_session': {},
   'flush': {},
   'gossip_keys': {'needs': load},

@@ -14,7 +14,7 @@ PLANTED_RUNS = 200_000
 # These targets are slow, so their number of runs is divided by the given factor.
 SLOW_TARGETS = {"fuzz http": 10, "fuzz log_in": 10, "fuzz redis_rdb": 10, "fuzz redis_values": 20,
                 "fuzz rest": 10, "fuzz s3": 10, "fuzz table_file": 25, "fuzz tls": 25,
-                "fuzz index": 10}
+                "fuzz index": 10, "fuzz dumps": 25}
 LIMIT_S = 1200
 EXECUTED = re.compile(r"^stat::number_of_executed_units:\s*(\d+)", re.M)
 CRASH = re.compile(

@@ -22,6 +22,7 @@
 #include "tools/cli/seed_list.h"
 #include "tools/coterie/exit_codes.h"
 #include "tools/coterie/file_options.h"
+#include "tools/coterie/files/key_text.h"
 
 namespace coterie::tool {
 namespace {
@@ -114,7 +115,36 @@ Result<void> interpret_removal(const CLI::App& command, const std::vector<std::s
     }
   }
   if (out.sort_key_to.empty() || out.sort_key < out.sort_key_to) return {};
-  return fail(ErrorCode::invalid_argument, "the range is empty: --from must be lower than --to");
+  const bool has_ordered_numbers = numeric_sort_key(out.sort_key).value_or(out.sort_key) <
+                                   numeric_sort_key(out.sort_key_to).value_or(out.sort_key_to);
+  return fail(ErrorCode::invalid_argument,
+              std::string("the range is empty: --from must be lower than --to") +
+                  (has_ordered_numbers ? ". Sort keys compare as texts, not as numbers. If they "
+                                         "were imported with --numeric-sort, add that option"
+                                       : ""));
+}
+
+/// Gives the typed sort key and bounds the form that `import --numeric-sort` stores.
+Result<void> pad_sort_keys(Arguments& out) {
+  for (Bytes* each : {&out.sort_key, &out.sort_key_to, &out.sort_key_prefix}) {
+    auto padded = numeric_sort_key(*each);
+    if (!padded) return std::unexpected(padded.error());
+    *each = *std::move(padded);
+  }
+  return {};
+}
+
+Result<void> interpret_files(const Raw& raw, Arguments& out) {
+  if (auto good = interpret_file_options(raw.file, out.file); !good) return good;
+  const bool collects = out.collecting.follows || out.file.path.starts_with("kafka://");
+  if (out.collecting.follows && !out.more_files.empty()) {
+    return fail(ErrorCode::invalid_argument,
+                "To follow several files, give one pattern in quotation marks: 'logs/*.log' or "
+                "'{a,b}.log'");
+  }
+  if (!collects || (!out.file.has_dump_options() && out.more_files.empty())) return {};
+  return fail(ErrorCode::invalid_argument,
+              std::string(dump_options) + " do not work with --follow or kafka://");
 }
 
 Result<void> interpret_export(const Raw& raw, Arguments& out) {
@@ -185,7 +215,7 @@ Result<void> interpret(const Raw& raw, Arguments& out) {
   if (out.typed.verb == merging::Verb::set_field && out.typed.words.size() % 2 != 0) {
     return fail(ErrorCode::invalid_argument, "give a text after the name of each field");
   }
-  if (auto good = interpret_file_options(raw.file, out.file); !good) return good;
+  if (auto good = interpret_files(raw, out); !good) return good;
   if (out.coordination.has_condition() && (out.is_blind || raw.context)) {
     return fail(ErrorCode::invalid_argument,
                 "give only one of --if-absent, --if-revision, --blind and --context");
@@ -238,9 +268,15 @@ void add_common(CLI::App& command, Arguments& out, Raw& raw, bool reads, bool wr
         "number of owners that must store the write: 1 to 9, quorum, all, local or each");
 }
 
+void add_numeric_sort(CLI::App& command, Arguments& out) {
+  command.add_flag("--numeric-sort", out.file.sorts_numbers,
+                   "pad the numbers in sort keys and bounds, as import --numeric-sort does");
+}
+
 void add_names(CLI::App& command, Arguments& out) {
   command.add_option("key", out.key, "the key (the partition key)")->required();
   command.add_option("--sort-key", out.sort_key, "second part of the key");
+  add_numeric_sort(command, out);
   command.add_flag(
       "--raw", out.is_raw,
       "in a Redis database: mean the plain record with this key, and not the Redis key");
@@ -297,6 +333,9 @@ void add_reading(CLI::App& command, Arguments& out, Raw& raw, const std::string&
            "the first line decide",
            {"tsv", "csv", "jsonl", "json", "rdb"});
   add_file_options(command, out.file, raw.file);
+  auto* more = command.add_option("more-files", out.more_files, "further files of the same kind");
+  take_words(*more);
+  more->required(false);
   take_time(*command
                  .add_option("--retry-for", out.retry_for_s,
                              "stop if the cluster stays unavailable for this time: 30s, 1h; a "
@@ -350,6 +389,8 @@ CLI::App* add_delete(CLI::App& app, Arguments& out, Raw& raw) {
   auto* all = command->add_flag("--all", out.removes_range,
                                 "delete all records of the key, with or without a sort key");
   all->excludes("--sort-key", "--context");
+  command->add_flag("--yes", out.is_confirmed,
+                    "do not check whether the range has numbers outside its numeric bounds");
   for (auto* bound : add_bounds(*command, out, "delete the")) {
     bound->excludes("--all", "--sort-key", "--context");
   }
@@ -444,7 +485,7 @@ CLI::App* add_elect(CLI::App& app, Arguments& out, Raw& raw) {
 CLI::App* add_import(CLI::App& app, Arguments& out, Raw& raw) {
   auto* command = app.add_subcommand(
       "import",
-      "Write the records of a file to a bucket\n\nFrom an RDB file or from "
+      "Write the records of files to a bucket\n\nFrom an RDB file or from "
       "redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE], the keys go to the Redis databases with "
       "the same numbers, or to --bucket. Keys that exist keep their values, unless --overwrite is "
       "given.\n\nWith --follow, and from kafka://BROKER[,BROKER]/TOPIC, each line or message "
@@ -453,7 +494,8 @@ CLI::App* add_import(CLI::App& app, Arguments& out, Raw& raw) {
   add_reading(
       *command, out, raw,
       "Examples:\n  coterie import --bucket words words.tsv\n  coterie import --dry-run --key "
-      "id prices.csv\n  ssh db dump | coterie import -b words\n  coterie import dump.rdb\n  "
+      "id prices.csv\n  ssh db dump | coterie import -b words\n  coterie import --key user "
+      "--sort-key day data/*.json.gz\n  coterie import dump.rdb\n  "
       "coterie import redis://old.example.org\n  coterie import -b logs --follow --cursor "
       "app.cursor "
       "app.log\n  coterie import -b orders --group coterie kafka://broker:9092/orders\n");
@@ -483,6 +525,7 @@ CLI::App* add_export(CLI::App& app, Arguments& out, Raw& raw) {
   auto* key = command->add_option(
       "key", out.key, "print only the records with this partition key, ordered by sort key");
   for (auto* bound : add_bounds(*command, out, "print only")) bound->needs(key);
+  add_numeric_sort(*command, out);
   command->add_flag("--descending", out.is_descending, "begin with the highest sort key")
       ->needs(key);
   add_shape(*command, out, raw);
@@ -604,24 +647,17 @@ std::variant<Arguments, int> parse_arguments(int argc, const char* const* argv) 
   speak_plainly(app);
   const auto words = command_first(app, argc, argv);
   if (complain_of_command(app, words)) return static_cast<int>(Exit::usage);
-  if (const auto code = parse(app, words, static_cast<int>(Exit::usage))) {
-    const CLI::App* importing = app.get_subcommand("import");
-    if (out.collecting.follows && importing->remaining_size() > 0 &&
-        !importing->remaining().front().starts_with('-')) {
-      std::fputs(
-          "To follow several files, give one pattern in quotation marks: 'logs/*.log' or "
-          "'{a,b}.log'\n",
-          stderr);
-    }
-    return *code;
-  }
+  if (const auto code = parse(app, words, static_cast<int>(Exit::usage))) return *code;
   for (const auto& [subcommand, command] : all) {
     if (subcommand->parsed()) out.command = command;
   }
   out.names_bucket = app.get_subcommands().front()->count("--bucket") > 0;
-  auto good = out.command == Command::remove
-                  ? interpret_removal(*app.get_subcommand("delete"), words, out)
-                  : interpret_export(raw, out);
+  auto good = out.file.sorts_numbers ? pad_sort_keys(out) : Result<void>();
+  if (good) {
+    good = out.command == Command::remove
+               ? interpret_removal(*app.get_subcommand("delete"), words, out)
+               : interpret_export(raw, out);
+  }
   if (good && out.command == Command::find) {
     good = interpret_find(*app.get_subcommand("find"), raw, out);
   }

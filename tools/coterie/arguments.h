@@ -69,6 +69,7 @@ struct Arguments {
   Bytes sort_key_to;  // the sort key at which a range ends (exclusive)
   Bytes sort_key_prefix;
   bool removes_range = false;  // true for `delete` with --all, --from, --to or --prefix
+  bool is_confirmed = false;   // true for --yes
   std::string value;           // the value that put writes; "-" means standard input
   bool is_blind = false;       // if true, `put` does not read the key before writing
   // The context that the user gave to put or delete. An empty context replaces nothing. With
@@ -95,7 +96,8 @@ struct Arguments {
   std::uint32_t limit = 0;        // `export` stops after this many records; 0 means no limit
   std::int64_t max_pause_ms = 0;  // for the snapshot of an RDB file; 0 means the default
   std::size_t in_flight = 128;
-  FileChoice file;
+  FileChoice file;  // its `sorts_numbers` is --numeric-sort of any command
+  std::vector<std::string> more_files;
   Collecting collecting;
   std::int64_t retry_for_s = 60;
   bool overwrite = false;

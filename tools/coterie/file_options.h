@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "base/error.h"
 #include "tools/coterie/files/choice.h"
@@ -21,8 +22,10 @@ struct RawFileOptions {
   std::string escapes;
   bool has_header = false;
   bool has_no_header = false;
-  std::string key;
-  std::string sort_key;
+  std::vector<std::string> keys;
+  std::vector<std::string> sort_keys;
+  std::string source;
+  std::string columns;
   std::string value;
 };
 

@@ -3,17 +3,22 @@ hiredis = dependency('hiredis', include_type: 'system')
 sqlite = dependency('sqlite3', version: '>=3.38', include_type: 'system')
 # Debian's libcsv has no pkg-config file.
 csv_library = cpp.find_library('csv', has_headers: 'csv.h')
+# The fuzzer tests/fuzz/dumps_fuzz.cc reaches this library.
+tool_dumps_lib = static_library('coterie_tool_dumps', 'dumps/json_text.cc', 'dumps/stores.cc', 'dumps/typed_json.cc',
+  'files/key_text.cc',
+  include_directories: root, implicit_include_directories: false, override_options: one_unit, cpp_args: fuzz_args,
+  dependencies: [client, json_library])
 tool_arguments_lib = static_library('coterie_tool_arguments', 'arguments.cc', 'coordination.cc', 'file_options.cc',
   'feed_options.cc', 'typed_options.cc',
   include_directories: root, implicit_include_directories: false, override_options: sparing,
-  dependencies: [client, command_line, cli11, version])
+  link_with: tool_dumps_lib, dependencies: [client, command_line, cli11, version])
 # Millions of records pass through this library, so it is compiled with the optimization of the build.
 tool_lib = static_library('coterie_tool',
-  'interruption.cc', 'one_key.cc', 'output.cc', 'progress.cc', 'remove_range.cc',
+  'interruption.cc', 'one_key.cc', 'output.cc', 'progress.cc', 'remove_range.cc', 'numeric_bounds.cc',
   'guard_process.cc', 'process_tree.cc', 'run_changes.cc', 'run_lock.cc', 'outage.cc', 'empty_results.cc',
   'bulk/bulk.cc', 'bulk/export.cc', 'bulk/import.cc', 'bulk/record_flow.cc', 'bulk/run_export.cc',
-  'bulk/record_writer.cc', 'bulk/redis_export.cc', 'bulk/summary.cc',
-  'files/byte_source.cc', 'files/columns.cc', 'files/csv_rows.cc', 'files/csv_shape.cc',
+  'bulk/input_files.cc', 'bulk/record_writer.cc', 'bulk/redis_export.cc', 'bulk/summary.cc',
+  'files/backslash_csv.cc', 'files/byte_source.cc', 'files/columns.cc', 'files/csv_rows.cc', 'files/csv_shape.cc',
   'files/gzip_reader.cc', 'files/json.cc', 'files/json_objects.cc', 'files/json_record.cc', 'files/lines.cc',
   'files/record_file.cc', 'files/redis_lines.cc', 'files/text.cc', 'files/tsv.cc', 'files/tsv_reading.cc',
   'files/title_line.cc', 'files/tsv_rows.cc', 'redis_keys.cc',

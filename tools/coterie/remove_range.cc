@@ -1,12 +1,17 @@
 // The command `delete` with --all, --from, --to or --prefix.
 
+#include <unistd.h>
+
 #include <cstdint>
 #include <cstdio>
+#include <iostream>
 #include <string>
 #include <utility>
 
+#include "base/text/text.h"
 #include "tools/coterie/commands.h"
 #include "tools/coterie/files/json.h"
+#include "tools/coterie/numeric_bounds.h"
 #include "tools/coterie/output.h"
 
 namespace coterie::tool {
@@ -33,9 +38,28 @@ Result<void> remove_until_done(const Arguments& arguments, client::Client& clien
   return fail(ErrorCode::unavailable, "interrupted");
 }
 
+/// Warns if the range differs from the numbers that its bounds suggest. Returns false if a user at
+/// a terminal then declines.
+bool is_range_meant(const Arguments& arguments, client::Client& client) {
+  if (arguments.is_confirmed) return true;
+  const BoundsDoubt doubt = check_numeric_bounds(arguments, client);
+  if (!doubt.warning.empty()) tell("warning: " + doubt.warning);
+  if (!doubt.may_take_too_much || ::isatty(STDIN_FILENO) == 0 || ::isatty(STDERR_FILENO) == 0) {
+    return true;
+  }
+  std::fputs("Delete this range anyway? [y/N] ", stderr);
+  std::string answer;
+  std::getline(std::cin, answer);
+  answer = lower_case(trimmed(answer));
+  return answer == "y" || answer == "yes";
+}
+
 }  // namespace
 
 Exit run_remove_range(const Arguments& arguments, client::Client& client) {
+  if (!is_range_meant(arguments, client)) {
+    return complain(arguments, {.code = ErrorCode::refused, .message = "nothing was deleted"});
+  }
   const Interruption interruption;
   RemovalSum sum;
   const auto outcome = remove_until_done(arguments, client, interruption, sum);

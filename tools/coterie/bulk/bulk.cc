@@ -14,10 +14,10 @@
 #include "client/core/core_access.h"
 #include "tools/coterie/bulk/export.h"
 #include "tools/coterie/bulk/import.h"
+#include "tools/coterie/bulk/input_files.h"
 #include "tools/coterie/bulk/summary.h"
 #include "tools/coterie/commands.h"
 #include "tools/coterie/files/json.h"
-#include "tools/coterie/files/record_file.h"
 #include "tools/coterie/interruption.h"
 #include "tools/coterie/moving/redis_url.h"
 #include "tools/coterie/moving/run_moving.h"
@@ -63,6 +63,11 @@ Run drive(RecordFlow& flow, client::Client& client, std::uint64_t total, Progres
 
 Exit take_redis_data(const Arguments& arguments, std::optional<ByteSource> file,
                      client::Client* client) {
+  if (!arguments.more_files.empty() || arguments.file.has_dump_options()) {
+    return complain(arguments,
+                    {.code = ErrorCode::invalid_argument,
+                     .message = std::string(dump_options) + " do not work with Redis data"});
+  }
   if (arguments.command == Command::import) {
     return run_redis_import(arguments, std::move(file), client);
   }
@@ -72,7 +77,7 @@ Exit take_redis_data(const Arguments& arguments, std::optional<ByteSource> file,
 
 /// Opens and validates the whole input file. Returns an exit code if the command has ended: after
 /// an error, or because the input is Redis data, which run_redis_import() has handled.
-std::variant<RecordFile, Exit> open_file(const Arguments& arguments, const Summary& summary,
+std::variant<InputFiles, Exit> open_file(const Arguments& arguments, const Summary& summary,
                                          client::Client* client) {
   if (is_redis_url(arguments.file.path)) return take_redis_data(arguments, std::nullopt, client);
   auto bytes = ByteSource::open(arguments.file.path);
@@ -82,7 +87,7 @@ std::variant<RecordFile, Exit> open_file(const Arguments& arguments, const Summa
     return complain(arguments, {.code = ErrorCode::invalid_argument,
                                 .message = "--database works only with Redis data"});
   }
-  auto file = RecordFile::open(arguments.file, *std::move(bytes));
+  auto file = InputFiles::open(arguments, *std::move(bytes));
   if (!file) return complain(arguments, file.error());
   const Problems& problems = file->problems();
   for (const auto& line : problems.first) std::fprintf(stderr, "coterie: %s\n", line.c_str());
@@ -104,7 +109,7 @@ std::variant<RecordFile, Exit> open_file(const Arguments& arguments, const Summa
   return std::move(*file);
 }
 
-std::uint64_t records_left(const RecordFile& file) {
+std::uint64_t records_left(const InputFiles& file) {
   return file.total() - file.skipped();
 }
 
@@ -134,7 +139,7 @@ Result<void> check_ids(const CollectionIds& ids, const std::string& bucket,
                   bucket + "\", so nothing was written. Import into an empty bucket");
 }
 
-Result<void> check_types(const RecordFile& file, const std::string& bucket,
+Result<void> check_types(const InputFiles& file, const std::string& bucket,
                          client::Client& client) {
   if (!file.has_typed_values() || client.is_merging(bucket)) return {};
   // The seed may not have heard of a new bucket yet. A read makes the client ask again.
@@ -149,7 +154,7 @@ Result<void> check_types(const RecordFile& file, const std::string& bucket,
 
 /// If the command stopped before it was finished, prints how to resume it.
 void explain_stop(const Arguments& arguments, const RecordFlow& flow, const Run& run,
-                  const RecordFile& file) {
+                  const InputFiles& file) {
   const Tally& tally = flow.tally();
   const std::uint64_t done = flow.settled_records();
   if (!flow.is_stopped() || done == records_left(file)) return;
@@ -158,12 +163,15 @@ void explain_stop(const Arguments& arguments, const RecordFlow& flow, const Run&
   const std::uint64_t skip = file.skipped() + done;
   // Without --skip-lines, --skip would count lines in such a file.
   const bool has_flaws = file.title_lines() > 0 || file.problems().count > 0;
-  const std::string lines =
-      has_flaws ? "--skip-lines " + std::to_string(file.title_lines()) + " " : "";
+  std::string options = has_flaws ? "--skip-lines " + std::to_string(file.title_lines()) + " " : "";
+  // The rest of the file may not show its source.
+  if (file.source() != arguments.file.source) {
+    options += std::string("--source ") + name_of_source(file.source()).word + " ";
+  }
   std::fprintf(
       stderr,
       "coterie: %s. To continue after the first %s records, repeat the command with %s--skip %s\n",
-      why.c_str(), grouped(skip).c_str(), lines.c_str(), std::to_string(skip).c_str());
+      why.c_str(), grouped(skip).c_str(), options.c_str(), std::to_string(skip).c_str());
   if (arguments.command == Command::import && !arguments.overwrite && tally.good > done) {
     std::fprintf(
         stderr,
@@ -173,7 +181,7 @@ void explain_stop(const Arguments& arguments, const RecordFlow& flow, const Run&
 }
 
 Exit report(const Arguments& arguments, const RecordFlow& flow, const Run& run,
-            const RecordFile& file, const Summary& summary) {
+            const InputFiles& file, const Summary& summary) {
   Tally tally = flow.tally();
   tally.bad_lines = file.problems().count;
   for (const auto& line : tally.complaints) std::fprintf(stderr, "coterie: %s\n", line.c_str());
@@ -226,7 +234,7 @@ Exit run_import_or_compare(const Arguments& arguments, client::Client& client) {
   const Summary summary = imports ? Summary::of_import() : Summary::of_compare();
   auto opened = open_file(arguments, summary, &client);
   if (const Exit* exit = std::get_if<Exit>(&opened)) return *exit;
-  auto& file = std::get<RecordFile>(opened);
+  auto& file = std::get<InputFiles>(opened);
   if (imports) {
     auto fine = check_types(file, arguments.bucket, client);
     if (fine) fine = check_ids(file.collections(), arguments.bucket, client);
@@ -255,7 +263,7 @@ Exit run_dry_import(const Arguments& arguments) {
   constexpr std::uint64_t shown_most = 10;
   auto opened = open_file(arguments, Summary::of_import(), nullptr);
   if (const Exit* exit = std::get_if<Exit>(&opened)) return *exit;
-  auto& file = std::get<RecordFile>(opened);
+  auto& file = std::get<InputFiles>(opened);
   const std::uint64_t total = records_left(file);
   const std::uint64_t shown = std::min(total, shown_most);
   for (std::uint64_t i = 0; i < shown; ++i) {

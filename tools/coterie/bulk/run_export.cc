@@ -17,6 +17,7 @@
 #include "tools/coterie/files/text.h"
 #include "tools/coterie/files/tsv.h"
 #include "tools/coterie/moving/rdb_export.h"
+#include "tools/coterie/numeric_bounds.h"
 #include "tools/coterie/output.h"
 #include "tools/coterie/progress.h"
 #include "tools/coterie/redis_keys.h"
@@ -209,6 +210,8 @@ std::optional<Error> print_matches(const Arguments& arguments, client::Client& c
 
 Exit run_export(const Arguments& arguments, client::Client& client) {
   if (arguments.is_rdb) return run_rdb_export(arguments, client);
+  const BoundsDoubt doubt = check_numeric_bounds(arguments, client);
+  if (!doubt.warning.empty()) tell("warning: " + doubt.warning);
   Printer printer(arguments);
   RedisDecoder decoder(
       [&printer](const FileRecord& record, redis::Type type) { printer.print(record, type); });

@@ -92,7 +92,9 @@ Result<ByteSource> ByteSource::open(const std::string& path) {
     return std::unexpected(system_error(ErrorCode::invalid_argument, unreadable));
   }
   if (S_ISDIR(status.st_mode)) {
-    return fail(ErrorCode::invalid_argument, unreadable + ": it is a directory; name a file");
+    return fail(
+        ErrorCode::invalid_argument,
+        unreadable + ": it is a directory; name a file, or several with a pattern such as *.json");
   }
   if (!S_ISREG(status.st_mode)) {
     auto copy = copy_of(file.get(), out.name_);

@@ -3,10 +3,20 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
+#include "tools/coterie/dumps/stores.h"
 #include "tools/coterie/files/file_record.h"
 
 namespace coterie::tool {
+
+/// Says how a CSV file uses backslashes.
+enum class Backslashes : std::uint8_t {
+  plain,   // they are text, as in RFC 4180
+  quoted,  // \" and \\ are escapes inside quotation marks, as DSBulk writes them
+  once,    // \", \\, \n, \r, \t and \xNN are escapes, as cqlsh writes them
+  twice,   // each backslash but that of \" is doubled again, by Python 3.10 and later
+};
 
 /// The user's options for reading an input file. Options that are not set are detected from the
 /// file.
@@ -28,8 +38,26 @@ struct FileChoice {
   // a whole, it is the number of title lines instead.
   std::uint64_t skip = 0;
   bool skips_bad_lines = false;
+  std::vector<std::string> more_keys{};  // further parts of the key
+  std::vector<std::string> more_sort_keys{};
+  DumpSource source = DumpSource::none;
+  std::string list{};  // the path of the JSON array that has the records
+  Backslashes backslashes = Backslashes::plain;
+  std::vector<std::string> column_names{};    // for a table without a header
+  std::vector<std::string> number_columns{};  // these become JSON numbers
+  bool sorts_numbers = false;                 // see numeric_sort_key()
 
   [[nodiscard]] bool has_columns() const { return key || sort_key || value; }
+  [[nodiscard]] bool has_dump_options() const {
+    return !more_keys.empty() || !more_sort_keys.empty() || source != DumpSource::none ||
+           !list.empty() || backslashes != Backslashes::plain || !column_names.empty() ||
+           !number_columns.empty() || sorts_numbers;
+  }
 };
+
+/// Names the options of FileChoice::has_dump_options() in a message.
+inline constexpr const char* dump_options =
+    "several files, keys of several columns, --source, --list, --columns, --numbers, "
+    "--numeric-sort and the escapes of CSV";
 
 }  // namespace coterie::tool

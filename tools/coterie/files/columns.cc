@@ -9,9 +9,11 @@
 #include <utility>
 
 #include "base/text/text.h"
+#include "base/utf8.h"
+#include "tools/coterie/dumps/json_text.h"
 #include "tools/coterie/files/excerpt.h"
 #include "tools/coterie/files/json.h"
-#include "tools/coterie/files/json_record.h"
+#include "tools/coterie/files/key_text.h"
 #include "tools/coterie/files/redis_lines.h"
 
 namespace coterie::tool {
@@ -53,6 +55,12 @@ Result<FileRecord> typed_record_of(std::vector<Bytes>& fields) {
                     .type = *type};
 }
 
+Bytes key_in(const Row& row, const std::vector<std::size_t>& columns) {
+  std::vector<Bytes> parts;
+  for (const std::size_t column : columns) parts.push_back(row.fields[column]);
+  return joined_key(parts);
+}
+
 }  // namespace
 
 Result<Columns> Columns::choose(const FileChoice& choice, Format format, const Row& first) {
@@ -65,7 +73,21 @@ Result<Columns> Columns::choose(const FileChoice& choice, Format format, const R
       format == Format::csv && !choice.has_columns() && out.named("key") && out.named("value");
   out.has_header_ = choice.has_header.value_or(is_name(choice.key) || is_name(choice.sort_key) ||
                                                is_name(choice.value) || is_ours);
-  auto good = choice.has_columns() ? out.find(choice) : out.guess(format);
+  out.has_object_ids_ = choice.source == DumpSource::mongodb;
+  out.has_header_ |= out.has_object_ids_ && !choice.has_header && out.named("_id");
+  out.has_names_ = out.has_header_ || !choice.column_names.empty();
+  if (!choice.column_names.empty()) {
+    if (choice.column_names.size() != out.names_.size()) {
+      return wrong_columns("its first line has " + fields_of(out.names_.size()) +
+                           ", but --columns names " + std::to_string(choice.column_names.size()));
+    }
+    out.has_header_ = choice.has_header.value_or(out.names_ == choice.column_names);
+    out.names_ = choice.column_names;
+  }
+  const bool is_described = choice.has_columns() || choice.source != DumpSource::none ||
+                            !choice.column_names.empty() || !choice.number_columns.empty();
+  auto good = is_described ? out.find(choice) : out.guess(format);
+  if (good) good = out.find_numbers(choice);
   if (!good) return std::unexpected(good.error());
   const bool is_settled = (choice.has_header && !(out.has_header_ && out.is_exported_)) ||
                           (choice.format && format == Format::tsv);
@@ -74,25 +96,24 @@ Result<Columns> Columns::choose(const FileChoice& choice, Format format, const R
 }
 
 Result<void> Columns::find(const FileChoice& choice) {
-  if (!choice.key) return wrong_columns("--key is missing; it names the column that has the key");
-  const auto key = index_of(*choice.key);
+  const auto first_key = choice.key || !has_object_ids_ || !named("_id") ? choice.key : "_id";
+  if (!first_key) return wrong_columns("--key is missing; it names the column that has the key");
+  auto key = indexes_of(first_key, choice.more_keys);
   if (!key) return std::unexpected(key.error());
-  key_ = *key;
-  if (choice.sort_key) {
-    const auto sort_key = index_of(*choice.sort_key);
-    if (!sort_key) return std::unexpected(sort_key.error());
-    sort_key_ = *sort_key;
-  }
+  key_ = *std::move(key);
+  auto sort_key = indexes_of(choice.sort_key, choice.more_sort_keys);
+  if (!sort_key) return std::unexpected(sort_key.error());
+  sort_key_ = *std::move(sort_key);
   if (choice.value) {
     const auto value = index_of(*choice.value);
     if (!value) return std::unexpected(value.error());
     value_ = *value;
     return {};
   }
-  if (!has_header_) {
+  if (!has_names_) {
     return wrong_columns(
         "a row cannot be stored as JSON, because the columns have no names. Add --header if the "
-        "first line has the names, or choose the value with --value");
+        "first line has the names, name them with --columns, or choose the value with --value");
   }
   std::set<std::string_view> seen;
   for (const auto& name : names_) {
@@ -103,11 +124,18 @@ Result<void> Columns::find(const FileChoice& choice) {
   return {};
 }
 
+Result<void> Columns::find_numbers(const FileChoice& choice) {
+  auto numbers = indexes_of(std::nullopt, choice.number_columns);
+  if (!numbers) return std::unexpected(numbers.error());
+  numbers_ = *std::move(numbers);
+  return {};
+}
+
 Result<void> Columns::guess(Format format) {
   const std::size_t width = names_.size();
   if (has_header_ && named("key") && named("value") && width == (named("sort_key") ? 3 : 2)) {
-    key_ = *named("key");
-    sort_key_ = named("sort_key");
+    key_ = {*named("key")};
+    if (const auto sort_key = named("sort_key")) sort_key_ = {*sort_key};
     value_ = named("value");
     return {};
   }
@@ -151,7 +179,7 @@ std::optional<std::size_t> Columns::named(const std::string& name) const {
 }
 
 Result<std::size_t> Columns::index_of(const std::string& column) const {
-  const auto by_name = has_header_ ? named(column) : std::nullopt;
+  const auto by_name = has_names_ ? named(column) : std::nullopt;
   if (by_name) {
     if (std::ranges::count(names_, names_[*by_name]) == 1) return *by_name;
     return wrong_columns("several columns are called " + excerpt(column) +
@@ -161,8 +189,50 @@ Result<std::size_t> Columns::index_of(const std::string& column) const {
   if (number && *number <= names_.size()) return *number - 1;
   std::string all;
   for (const auto& name : names_) all += (all.empty() ? "" : ", ") + excerpt(name);
-  if (!has_header_) all = std::to_string(names_.size()) + " without names; see --header";
+  if (!has_names_) all = std::to_string(names_.size()) + " without names; see --header";
+  const bool seems_record = has_header_ && std::ranges::any_of(names_, [](const auto& name) {
+                              return name.find_first_of("0123456789") != std::string::npos;
+                            });
+  if (seems_record) all += ". If the file has no header, name its columns, as in --columns id,name";
   return wrong_columns("there is no column " + excerpt(column) + ". The columns are " + all);
+}
+
+Result<std::vector<std::size_t>> Columns::indexes_of(const std::optional<std::string>& first,
+                                                     std::vector<std::string> names) const {
+  if (first) names.insert(names.begin(), *first);
+  std::vector<std::size_t> out;
+  for (const std::string& name : names) {
+    auto pieces = pieces_of(name, ',');
+    if (pieces.size() < 2 || named(name)) pieces = {name};
+    for (const std::string_view piece : pieces) {
+      const auto index = index_of(std::string(piece));
+      if (!index) return std::unexpected(index.error());
+      out.push_back(*index);
+    }
+  }
+  return out;
+}
+
+std::string Columns::number_advice(std::span<const Row> rows) const {
+  if (is_exported_ || value_ || !numbers_.empty()) return {};
+  std::string names;
+  for (std::size_t i = 0; i < names_.size(); ++i) {
+    const auto is_empty = [i](const Row& row) {
+      return i >= row.fields.size() || row.fields[i].empty();
+    };
+    const auto fits = [&](const Row& row) {
+      return is_empty(row) || json_number(row.fields[i]) == row.fields[i];
+    };
+    if (std::ranges::count(key_, i) > 0 || std::ranges::all_of(rows, is_empty) ||
+        !std::ranges::all_of(rows, fits)) {
+      continue;
+    }
+    // The number of a column needs no quotation marks in a shell.
+    const bool is_word = !names_[i].empty() && percent_encoded(names_[i]) == names_[i];
+    names += (names.empty() ? "" : ",") + (is_word ? names_[i] : std::to_string(i + 1));
+  }
+  if (names.empty()) return {};
+  return "its fields are stored as texts. To store numbers, add --numbers " + names;
 }
 
 Result<FileRecord> Columns::record(Row& row) const {
@@ -194,9 +264,14 @@ Result<FileRecord> Columns::record(Row& row) const {
                          " fields, but the first line has " + std::to_string(names_.size()) +
                          quotes_help(row));
   }
+  for (Bytes& field : fields) {
+    constexpr std::string_view prefix = "ObjectId(";
+    if (has_object_ids_ && field.starts_with(prefix) && field.ends_with(')')) {
+      field = trimmed(std::string_view(field).substr(prefix.size()), "\")");
+    }
+  }
   // The fields are copied and not moved, because one column may serve as key and as value.
-  FileRecord record{.key = fields[key_], .sort_key = {}, .value = {}};
-  if (sort_key_) record.sort_key = fields[*sort_key_];
+  FileRecord record{.key = key_in(row, key_), .sort_key = key_in(row, sort_key_), .value = {}};
   if (value_) {
     record.value = fields[*value_];
     return record;
@@ -208,15 +283,27 @@ Result<FileRecord> Columns::record(Row& row) const {
 }
 
 Result<Bytes> Columns::as_json(const Row& row) const {
-  std::vector<std::pair<std::string, Bytes>> members;
+  Bytes out = "{";
   for (std::size_t i = 0; i < names_.size(); ++i) {
-    if (!names_[i].empty()) {
-      members.emplace_back(names_[i], row.fields[i]);
-    } else if (!row.fields[i].empty()) {
+    const Bytes& field = row.fields[i];
+    if (names_[i].empty() && field.empty()) continue;
+    if (names_[i].empty()) {
       return wrong_columns("its column " + std::to_string(i + 1) + " has no name");
     }
+    if (!is_utf8(names_[i]) || !is_utf8(field)) {
+      return wrong_columns("it is not UTF-8, so it cannot be JSON");
+    }
+    std::optional<std::string> value = json_string(field);
+    if (std::ranges::count(numbers_, i) > 0) {
+      value = trimmed(field).empty() ? "null" : json_of_float(trimmed(field));
+    }
+    if (!value) {
+      return wrong_columns("its " + excerpt(names_[i]) + " is " + excerpt(field) +
+                           ", but --numbers needs a number such as -1234.5");
+    }
+    out += (out.size() > 1 ? "," : "") + json_string(names_[i]) + ':' + *value;
   }
-  return to_json_object(members);
+  return out + '}';
 }
 
 }  // namespace coterie::tool

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -31,9 +32,17 @@ class Columns {
   /// `invalid_argument` and a message that says why.
   [[nodiscard]] Result<FileRecord> record(Row& row) const;
 
+  /// Returns advice if a column is stored as JSON text, but has only numbers in `rows`. Otherwise
+  /// returns an empty string.
+  [[nodiscard]] std::string number_advice(std::span<const Row> rows) const;
+
  private:
   Result<void> find(const FileChoice& choice);
+  Result<void> find_numbers(const FileChoice& choice);
   Result<void> guess(Format format);
+  /// Each name may also be a list with commas.
+  [[nodiscard]] Result<std::vector<std::size_t>> indexes_of(const std::optional<std::string>& first,
+                                                            std::vector<std::string> names) const;
   [[nodiscard]] Result<std::size_t> index_of(const std::string& column) const;
   [[nodiscard]] std::optional<std::size_t> named(const std::string& name) const;
   [[nodiscard]] Result<Bytes> as_json(const Row& row) const;
@@ -45,8 +54,11 @@ class Columns {
   /// True if the rows have the form that `coterie export` writes: a key and a value, or a key, a
   /// sort key and a value.
   bool is_exported_ = false;
-  std::size_t key_ = 0;
-  std::optional<std::size_t> sort_key_;
+  bool has_names_ = false;       // from the header or from the user
+  bool has_object_ids_ = false;  // a field may be ObjectId(...) of MongoDB
+  std::vector<std::size_t> key_ = {0};
+  std::vector<std::size_t> sort_key_;
+  std::vector<std::size_t> numbers_;
   // The index of the column that holds the value, or nullopt if the whole row is stored as a JSON
   // value.
   std::optional<std::size_t> value_;

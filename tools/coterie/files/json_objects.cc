@@ -1,5 +1,7 @@
 #include "tools/coterie/files/json_objects.h"
 
+#include <nlohmann/json.hpp>
+
 #include "base/utf8.h"
 #include "tools/coterie/files/excerpt.h"
 #include "tools/coterie/files/sizes.h"
@@ -8,7 +10,7 @@ namespace coterie::tool {
 
 Result<std::optional<JsonObjects::Object>> JsonObjects::next() {
   object_.clear();
-  const auto found = find_object();
+  const auto found = list_.empty() ? find_object() : find_listed_object();
   if (!found) return std::unexpected(found.error());
   if (!*found) return std::nullopt;
   auto object = finish_object();
@@ -55,6 +57,66 @@ Result<bool> JsonObjects::find_object() {
     }
     piece_.remove_prefix(1);
   }
+}
+
+/// Skips everything before the next object of a list. Returns false if there is none.
+Result<bool> JsonObjects::find_listed_object() {
+  for (;;) {
+    if (wrapper_.text.empty()) {
+      if (auto found = find_object(); !found || !*found) return found;
+    }
+    if (piece_.empty()) {
+      const auto more = read_more();
+      if (!more) return more;
+      if (!*more) return wrong(line_, "the file ends within an object, so it is cut off");
+    }
+    const char next = piece_.front();
+    if (wrapper_.is_in_list && next == '{') return true;
+    if (!wrapper_.is_in_list || next == ']') {
+      if (auto good = take_from_wrapper(next); !good) return std::unexpected(good.error());
+    } else if (!std::string_view(", \t\r\n").contains(next)) {
+      return wrong(line_, "expected a JSON object in the list " + excerpt(list_) + ", but found " +
+                              excerpt(piece_.substr(0, piece_.find_first_of("\r\n"))));
+    }
+    if (next == '\n') ++line_;
+    piece_.remove_prefix(1);
+  }
+}
+
+Result<void> JsonObjects::take_from_wrapper(char next) {
+  auto& [text, nesting, last_string, names, is_in_list, has_list] = wrapper_;
+  const bool is_token = !nesting.is_in_string();
+  if (is_token && std::string_view(" \t\r\n").contains(next)) {
+    // A blank must not let two words become one.
+    if (!text.ends_with(' ')) text += ' ';
+    return {};
+  }
+  if (text.size() > wrapper_bytes_most) {
+    return wrong(line_, "the object is long, and no list " + excerpt(list_) + " is here");
+  }
+  is_in_list = false;
+  if (is_token && next == '"') last_string = text.size();
+  if (is_token && next == ':') {
+    names.back() = text_of_json(compact_json(std::string_view(text).substr(last_string)));
+    last_string = text.size();
+  }
+  if (is_token && next == '[' && names.size() <= list_.size()) {
+    std::string path;
+    for (const std::string& name : names) path += '.' + name;
+    is_in_list = path == '.' + list_;
+    has_list |= is_in_list;
+  }
+  text += next;
+  nesting.take(next);
+  names.resize(static_cast<std::size_t>(nesting.depth()));
+  if (!names.empty()) return {};
+  if (!nlohmann::json::accept(text)) return wrong(line_, "the object that ends here is not JSON");
+  last_wrapper_ = compact_json(text);
+  if (!has_list) {
+    return wrong(line_, "the object " + excerpt(last_wrapper_) + " has no list " + excerpt(list_));
+  }
+  wrapper_ = {};
+  return {};
 }
 
 Result<JsonObjects::Object> JsonObjects::finish_object() {

@@ -1,11 +1,16 @@
 #include "tools/coterie/files/json_record.h"
 
+#include <algorithm>
+
 #include <nlohmann/json.hpp>
 
+#include "base/text/text.h"
 #include "base/utf8.h"
+#include "tools/coterie/dumps/json_text.h"
+#include "tools/coterie/dumps/typed_json.h"
 #include "tools/coterie/files/excerpt.h"
 #include "tools/coterie/files/json.h"
-#include "tools/coterie/files/json_objects.h"
+#include "tools/coterie/files/key_text.h"
 
 namespace coterie::tool {
 namespace {
@@ -16,85 +21,122 @@ std::unexpected<Error> no_record(const std::string& why) {
   return fail(ErrorCode::invalid_argument, why);
 }
 
-/// Removes the whitespace between JSON tokens. It edits the text directly, because a JSON library
-/// could round long numbers.
-std::string compact(std::string_view json) {
-  std::string out;
-  out.reserve(json.size());
-  JsonNesting nesting;
-  for (const char next : json) {
-    const bool is_blank = next == ' ' || next == '\t' || next == '\n' || next == '\r';
-    if (nesting.is_in_string() || !is_blank) out.push_back(next);
-    nesting.take(next);
-  }
-  return out;
-}
-
-struct Member {
-  std::string name;
-  std::string value;  // the member's value as JSON, with no whitespace between tokens
-};
-
-/// Returns the members of an object, or the elements of an array with their indexes as names.
-/// `object` must be valid JSON with no whitespace between tokens.
-std::vector<Member> members_of(const std::string& object) {
-  std::vector<Member> members;
-  JsonNesting nesting;
-  std::size_t begin = 1;
-  std::size_t colon = 0;
-  for (std::size_t i = 0; i < object.size(); ++i) {
-    const bool is_between = nesting.depth() == 1 && !nesting.is_in_string();
-    nesting.take(object[i]);
-    if (is_between && object[i] == ':') colon = i;
-    if (!is_between || (object[i] != ',' && i + 1 != object.size()) || i == begin) continue;
-    if (object.starts_with('[')) {
-      members.push_back({std::to_string(members.size()), object.substr(begin, i - begin)});
-    } else {
-      members.push_back({Json::parse(object.substr(begin, colon - begin)).get<std::string>(),
-                         object.substr(colon + 1, i - colon - 1)});
-    }
-    begin = i + 1;
-  }
-  return members;
-}
-
-/// Adds the members that `path` names. A name with dots, such as "user.id", leads into a nested
+/// Adds the values that `path` names. A name with dots, such as "user.id", leads into a nested
 /// object or array, unless a member has this very name.
-void gather_members(const std::vector<Member>& members, std::string_view path,
-                    std::vector<Member>& out) {
+void gather_values(const JsonMembers& members, std::string_view path,
+                   std::vector<std::string_view>& out) {
   const std::size_t before = out.size();
   for (const auto& member : members) {
-    if (member.name == path) out.push_back(member);
+    if (member.name == path) out.push_back(member.value);
   }
   if (out.size() > before) return;
   for (const auto& member : members) {
     if (!path.starts_with(member.name + '.')) continue;
-    gather_members(members_of(member.value), path.substr(member.name.size() + 1), out);
+    gather_values(members_of(member.value), path.substr(member.name.size() + 1), out);
   }
 }
 
-Result<Member> find_member(const std::vector<Member>& members, const std::string& name) {
-  std::vector<Member> found;
-  gather_members(members, name, found);
-  if (found.size() == 1) return std::move(found.front());
-  if (!found.empty()) return no_record("it has the field " + excerpt(name) + " twice");
-  const bool has_other_syntax = name.starts_with('.') || name.find_first_of("$/[") != Bytes::npos;
-  return no_record("it has no field " + excerpt(name) +
-                   (has_other_syntax ? "; write a nested field like user.id or tags.0" : ""));
-}
+/// Makes a record from the fields of a document.
+class DocumentFields {
+ public:
+  /// `exported` is the object of the file, if `choice` has a source. Both texts must be compact.
+  DocumentFields(const Document& document, std::string_view exported, const FileChoice& choice)
+      : document_(document),
+        members_(members_of(document.json)),
+        exported_(exported),
+        choice_(choice) {}
 
-Bytes text_of(const Member& member) {
-  return member.value.starts_with('"') ? Json::parse(member.value).get<std::string>()
-                                       : member.value;
-}
-
-Result<Bytes> key_part(const std::vector<Member>& members, const std::string& name) {
-  const auto member = find_member(members, name);
-  if (!member) return std::unexpected(member.error());
-  if (std::string_view("{[tfn").contains(member->value.front())) {
-    return no_record("its " + excerpt(name) + " is neither text nor a number");
+  [[nodiscard]] Result<FileRecord> record() const {
+    auto key = choice_.key ? key_of(*choice_.key, choice_.more_keys) : document_.key;
+    if (!key) return std::unexpected(key.error());
+    auto sort_key = choice_.sort_key ? key_of(*choice_.sort_key, choice_.more_sort_keys) : Bytes();
+    if (!sort_key) return std::unexpected(sort_key.error());
+    const auto value = choice_.value ? find(*choice_.value) : document_.json;
+    if (!value) return std::unexpected(value.error());
+    return FileRecord{
+        .key = *std::move(key), .sort_key = *std::move(sort_key), .value = text_of_json(*value)};
   }
-  return text_of(*member);
+
+  [[nodiscard]] std::string names() const {
+    constexpr std::size_t names_shown = 12;
+    std::string all;
+    for (std::size_t i = 0; i < std::min(members_.size(), names_shown); ++i) {
+      all += (i == 0 ? ". Its fields are " : ", ") + excerpt(members_[i].name);
+    }
+    return all + (members_.size() > names_shown ? ", ..." : "");
+  }
+
+ private:
+  [[nodiscard]] Result<std::string> find(const std::string& name) const {
+    std::vector<std::string_view> found;
+    gather_values(members_, name, found);
+    if (found.size() > 1) return no_record("it has the field " + excerpt(name) + " twice");
+    if (found.empty()) return find_exported(name);
+    const bool is_row = choice_.source == DumpSource::couchdb && exported_ != document_.json;
+    if (is_row && name == "id" && text_of_json(found.front()) != document_.key) {
+      return no_record(R"(both the row and its document have an "id"; write _id or doc.id)");
+    }
+    return std::string(found.front());
+  }
+
+  [[nodiscard]] Result<std::string> find_exported(const std::string& name) const {
+    std::vector<std::string_view> found;
+    gather_values(members_of(exported_), name, found);
+    if (found.size() == 1 && choice_.source == DumpSource::dynamodb) {
+      if (name == "Item") return document_.json;
+      return plain_dynamodb_value(found.front()).value_or(std::string(found.front()));
+    }
+    // The row of a CouchDB document has a "key" and a "value", which must not stand in for its own.
+    if (found.size() == 1 && name != "key" && name != "value") return std::string(found.front());
+    const bool has_other_syntax = name.starts_with('.') || name.find_first_of("$/[") != Bytes::npos;
+    return no_record("it has no field " + excerpt(name) +
+                     (has_other_syntax ? "; write a nested field like user.id or tags.0" : "") +
+                     (exported_.empty() ? "" : names()));
+  }
+
+  [[nodiscard]] Result<Bytes> key_of(const std::string& first,
+                                     std::vector<std::string> names) const {
+    names.insert(names.begin(), first);
+    std::vector<Bytes> parts;
+    for (const std::string& name : names) {
+      const bool is_list = name.contains(',') && !find(name);
+      const auto pieces = is_list ? pieces_of(name, ',') : std::vector<std::string_view>{name};
+      const bool takes_truth = is_list || names.size() > 1 || !exported_.empty();
+      for (const std::string_view piece : pieces) {
+        auto part = key_part(std::string(piece), takes_truth);
+        if (!part) return part;
+        parts.push_back(*std::move(part));
+      }
+    }
+    if (parts.empty()) return no_record("it has no field " + excerpt(first));
+    return joined_key(parts);
+  }
+
+  [[nodiscard]] Result<Bytes> key_part(const std::string& name, bool takes_truth) const {
+    auto value = find(name);
+    if (!value) return value;
+    const bool is_id = choice_.source == DumpSource::mongodb && name == "_id";
+    if (is_id || !std::string_view(takes_truth ? "{[n" : "{[tfn").contains(value->front())) {
+      return text_of_json(*value);
+    }
+    const JsonMembers inner = members_of(*value);
+    return no_record(
+        "its " + excerpt(name) + " is neither text nor a number" +
+        (inner.empty() ? "" : "; name a field in it, like " + excerpt(name + '.' + inner[0].name)));
+  }
+
+  const Document& document_;
+  JsonMembers members_;
+  std::string_view exported_;
+  const FileChoice& choice_;
+};
+
+Result<std::string> compact_object(std::string_view object) {
+  // The library takes a null byte for the end of the text.
+  if (object.contains('\0') || !Json::accept(object)) return no_record("it is not a JSON object");
+  std::string compact = compact_json(object);
+  if (!compact.starts_with('{')) return no_record("it is not a JSON object");
+  return compact;
 }
 
 }  // namespace
@@ -113,27 +155,27 @@ Result<FileRecord> record_of_object(std::string_view object, const FileChoice& c
 
 Result<FileRecord> record_of_fields(std::string_view object, const FileChoice& choice,
                                     Bytes usual_key) {
-  // The library takes a null byte for the end of the text.
-  if (object.contains('\0') || !Json::accept(object)) return no_record("it is not a JSON object");
-  FileRecord record{.key = std::move(usual_key), .sort_key = {}, .value = compact(object)};
-  if (!record.value.starts_with('{')) return no_record("it is not a JSON object");
-  const auto members = members_of(record.value);
-  if (choice.key) {
-    auto key = key_part(members, *choice.key);
-    if (!key) return std::unexpected(key.error());
-    record.key = std::move(*key);
+  auto compact = compact_object(object);
+  if (!compact) return std::unexpected(compact.error());
+  const Document document{.json = *std::move(compact), .key = std::move(usual_key)};
+  return DocumentFields(document, {}, choice).record();
+}
+
+Result<DumpRecord> record_of_dump(std::string_view object, const FileChoice& choice) {
+  const auto compact = compact_object(object);
+  if (!compact) return std::unexpected(compact.error());
+  const auto document = document_of(choice.source, *compact);
+  if (!document) return std::unexpected(document.error());
+  if (document->json.empty()) return DumpRecord{.left_out = document->left_out};
+  const DocumentFields fields(*document, *compact, choice);
+  if (!choice.key && document->key.empty()) {
+    return no_record(
+        "--key must name its partition key, and --sort-key its sort key if it has one" +
+        fields.names());
   }
-  if (choice.sort_key) {
-    auto sort_key = key_part(members, *choice.sort_key);
-    if (!sort_key) return std::unexpected(sort_key.error());
-    record.sort_key = std::move(*sort_key);
-  }
-  if (choice.value) {
-    const auto value = find_member(members, *choice.value);
-    if (!value) return std::unexpected(value.error());
-    record.value = text_of(*value);
-  }
-  return record;
+  auto record = fields.record();
+  if (!record) return std::unexpected(record.error());
+  return DumpRecord{.record = *std::move(record), .left_out = document->left_out};
 }
 
 Result<std::string> to_json_object(const std::vector<std::pair<std::string, Bytes>>& members) {

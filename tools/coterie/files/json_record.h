@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -15,6 +16,14 @@ namespace coterie::tool {
 /// JSON. Error: `invalid_argument`, with a message that says what is wrong with the object.
 [[nodiscard]] Result<FileRecord> record_of_object(std::string_view object,
                                                   const FileChoice& choice);
+
+struct DumpRecord {
+  std::optional<FileRecord> record{};  // nullopt if the object is no record
+  std::string_view left_out{};         // as in Document
+};
+/// Like record_of_object(), for an object that `choice.source` has exported. Fields have the names
+/// of the plain document, but those of the file work too.
+[[nodiscard]] Result<DumpRecord> record_of_dump(std::string_view object, const FileChoice& choice);
 
 /// Like record_of_object(), for an object of any shape. If `choice` names no field for the key, the
 /// record has `usual_key`.

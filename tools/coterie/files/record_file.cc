@@ -9,6 +9,7 @@
 #include "base/limits.h"
 #include "base/text/text.h"
 #include "base/utf8.h"
+#include "tools/coterie/files/backslash_csv.h"
 #include "tools/coterie/files/columns.h"
 #include "tools/coterie/files/csv_rows.h"
 #include "tools/coterie/files/json_objects.h"
@@ -25,6 +26,9 @@ constexpr std::size_t problems_shown = 10;
 // lines. If most of the next `records_after_title` records are good, the message suggests --skip.
 constexpr std::uint64_t title_lines_most = 20;
 constexpr std::uint64_t records_after_title = 100;
+// These many rows below the first show whether it is a title, and which columns have numbers.
+constexpr std::size_t rows_below_title = 10;
+constexpr std::size_t rows_with_numbers = 100;
 
 /// Guesses the format from the file extension, ignoring a final ".gz".
 std::optional<Format> format_of(std::string path) {
@@ -130,27 +134,64 @@ class TableReader final : public RecordFile::Reader {
   Row row_;
 };
 
+/// Returns false if the object is no record, and no mistake either.
+bool take_object(std::string_view object, const FileChoice& choice, Remarks& remarks,
+                 RecordFile::Entry& entry) {
+  if (choice.source == DumpSource::none) {
+    take(record_of_object(object, choice), entry);
+    return true;
+  }
+  auto dumped = record_of_dump(object, choice);
+  if (!dumped) {
+    entry.problem = std::move(dumped.error().message);
+    return true;
+  }
+  if (!dumped->left_out.empty()) ++remarks.left_out[dumped->left_out];
+  if (!dumped->record) return false;
+  take(*std::move(dumped->record), entry);
+  return true;
+}
+
 class ObjectReader final : public RecordFile::Reader {
  public:
-  ObjectReader(Text& text, const FileChoice& choice) : objects_(text), choice_(choice) {}
+  ObjectReader(Text& text, const FileChoice& choice, std::shared_ptr<Remarks> remarks)
+      : objects_(text, choice.list), choice_(choice), remarks_(std::move(remarks)) {}
   Result<bool> next(RecordFile::Entry& entry) override {
-    const auto object = objects_.next();
-    if (!object) return std::unexpected(object.error());
-    if (!*object) return false;
-    entry.line = (*object)->line;
-    take(record_of_object((*object)->text, choice_), entry);
-    return true;
+    for (;;) {
+      const auto object = objects_.next();
+      if (!object) return std::unexpected(object.error());
+      if (!*object) {
+        remarks_->missing_pages = missing_pages(objects_.wrapper(), count_);
+        return false;
+      }
+      ++count_;
+      entry.line = (*object)->line;
+      if (take_object((*object)->text, choice_, *remarks_, entry)) return true;
+    }
   }
 
  private:
   JsonObjects objects_;
   FileChoice choice_;
+  std::shared_ptr<Remarks> remarks_;
+  std::uint64_t count_ = 0;
 };
+
+/// Returns true for the lines that cqlsh prints around the rows of SELECT JSON.
+bool is_cqlsh_frame(std::string_view line) {
+  line = trimmed(line, " -");
+  return line.empty() || line == "[json]" || line == "MORE" ||
+         (line.starts_with('(') && line.ends_with(" rows)"));
+}
 
 /// Reads one JSON object from each line, so that a broken object does not spoil the next ones.
 class JsonLineReader final : public RecordFile::Reader {
  public:
-  JsonLineReader(Text& text, const FileChoice& choice) : lines_(text), choice_(choice) {}
+  JsonLineReader(Text& text, FileChoice choice, std::shared_ptr<Remarks> remarks, bool is_of_cqlsh)
+      : lines_(text),
+        choice_(std::move(choice)),
+        remarks_(std::move(remarks)),
+        is_of_cqlsh_(is_of_cqlsh) {}
   Result<bool> next(RecordFile::Entry& entry) override {
     for (;;) {
       const auto line = lines_.next();
@@ -158,17 +199,37 @@ class JsonLineReader final : public RecordFile::Reader {
       if (!*line) return false;
       const std::string_view text = bare_line((*line)->text);
       const std::size_t begin = text.find_first_not_of(" \t");
-      if (begin == std::string_view::npos) continue;
+      if (begin == std::string_view::npos || (is_of_cqlsh_ && is_cqlsh_frame(text))) continue;
       entry.line = (*line)->number;
       entry.problem = "it is not a JSON object";
-      if (text[begin] == '{') take(record_of_object(text, choice_), entry);
-      return true;
+      if (text[begin] != '{') return true;
+      // cqlsh shows the JSON like any text, so it doubles each backslash.
+      const auto unescaped = is_of_cqlsh_ ? unescape_cqlsh(text) : std::nullopt;
+      if (take_object(unescaped ? *unescaped : text, choice_, *remarks_, entry)) return true;
     }
   }
 
  private:
   Lines lines_;
   FileChoice choice_;
+  std::shared_ptr<Remarks> remarks_;
+  bool is_of_cqlsh_;
+};
+
+class NumericSortReader final : public RecordFile::Reader {
+ public:
+  explicit NumericSortReader(std::unique_ptr<Reader> records) : records_(std::move(records)) {}
+  Result<bool> next(RecordFile::Entry& entry) override {
+    auto got = records_->next(entry);
+    if (!got || !*got || !entry.problem.empty() || !entry.record.stored.empty()) return got;
+    auto sort_key = numeric_sort_key(entry.record.sort_key);
+    if (sort_key) entry.record.sort_key = std::move(*sort_key);
+    entry.problem = sort_key ? problem_of(entry.record) : sort_key.error().message;
+    return true;
+  }
+
+ private:
+  std::unique_ptr<Reader> records_;
 };
 
 /// Replaces each line of Redis data with the records that hold it.
@@ -209,14 +270,20 @@ class RedisReader final : public RecordFile::Reader {
   FileRecord head_;  // of the last collection
 };
 
-/// Reads some of the rows below `first`.
-bool has_title(const Row& first, Rows& table) {
-  constexpr std::size_t rows_compared = 10;
-  std::vector<Row> below;
-  for (Row row; below.size() < rows_compared && table.next(row).value_or(false);) {
-    below.push_back(row);
-  }
-  return looks_like_title(first, below);
+std::vector<Row> next_rows(Rows& table, std::size_t most) {
+  std::vector<Row> rows;
+  for (Row row; rows.size() < most && table.next(row).value_or(false);) rows.push_back(row);
+  return rows;
+}
+
+/// Returns true if different records may get the same key, although the user does not expect it.
+bool may_repeat_keys(const FileChoice& choice, const FileRecord& record) {
+  const auto is_joined = [](const std::optional<std::string>& names, const Bytes& key) {
+    return names && names->contains(',') && key.contains('#');
+  };
+  if (is_joined(choice.key, record.key) || is_joined(choice.sort_key, record.sort_key)) return true;
+  return choice.source != DumpSource::none || !choice.more_keys.empty() ||
+         !choice.more_sort_keys.empty() || (choice.sorts_numbers && choice.has_columns());
 }
 
 std::string first_lines(std::uint64_t count) {
@@ -235,8 +302,10 @@ Result<RecordFile> RecordFile::open(FileChoice choice, ByteSource source) {
   auto text = Text::open(std::move(source), choice.encoding);
   if (!text) return std::unexpected(text.error());
   RecordFile out(std::move(choice), std::move(*text));
-  Reading& reading = out.reading_ = out.choose_reading();
-  const std::string advice = reading.is_flawless() ? "" : out.title_advice(reading);
+  Reading& reading = out.reading_ = out.recognize();
+  std::string advice;
+  if (!reading.is_flawless()) advice = out.find_dump_form(DumpSource::none).advice;
+  if (!reading.is_flawless() && advice.empty()) advice = out.title_advice(reading);
   if (reading.refusal) {
     return fail(reading.refusal->code,
                 reading.refusal->message + (advice.empty() ? "" : ". " + advice));
@@ -246,6 +315,13 @@ Result<RecordFile> RecordFile::open(FileChoice choice, ByteSource source) {
   if (out.choice_.encoding.empty() && !out.text_->encoding().empty() && !out.text_->has_mark()) {
     reading.notes.push_back(name + " is read as " + out.text_->encoding() +
                             "; --encoding names another encoding");
+  }
+  for (const auto& [what, count] : reading.remarks->left_out) {
+    reading.notes.push_back(name + ": left out: " + std::string(what) + " (" +
+                            std::to_string(count) + ")");
+  }
+  if (!reading.remarks->missing_pages.empty()) {
+    reading.notes.push_back(name + ": " + reading.remarks->missing_pages);
   }
   if (reading.good + reading.problems.count == 0) reading.notes.push_back(name + " has no records");
   auto reader = out.start(reading);
@@ -264,6 +340,105 @@ Result<RecordFile> RecordFile::open(FileChoice choice, ByteSource source) {
                             std::to_string(out.last_line_) + "; --skip-lines counts lines");
   }
   return out;
+}
+
+void RecordFile::suspend() {
+  reader_.reset();
+  text_.reset();
+}
+
+Result<void> RecordFile::resume() {
+  if (text_ != nullptr) return {};
+  auto source = ByteSource::open(choice_.path);
+  if (!source) return std::unexpected(source.error());
+  auto text = Text::open(*std::move(source), choice_.encoding);
+  if (!text) return std::unexpected(text.error());
+  text_ = std::make_unique<Text>(*std::move(text));
+  auto reader = start(reading_);
+  if (!reader) return std::unexpected(reader.error());
+  reader_ = *std::move(reader);
+  return {};
+}
+
+DumpForm RecordFile::find_dump_form(DumpSource known) {
+  if (!choice_.list.empty()) return {};
+  text_->rewind(choice_.title_lines.value_or(0));
+  return dump_form_of(text_->read().value_or(""), known);
+}
+
+/// Reads the file as the export of another database only if the user says so, or if it cannot be
+/// read otherwise. Scripts rely on the usual reading.
+RecordFile::Reading RecordFile::recognize() {
+  if (choice_.source != DumpSource::none) return read_dump(choice_.source);
+  if (!choice_.list.empty() || choice_.backslashes != Backslashes::plain) return choose_reading();
+  DumpForm form = find_dump_form(DumpSource::none);
+  // The usual reading of a long list would load it into memory as one record.
+  const bool may_be_usual = !form.is_long_list || choice_.key.value_or("").starts_with(form.list);
+  Reading usual = may_be_usual ? choose_reading() : Reading{.refusal = Error{}};
+  const bool is_usable = !usual.refusal && usual.good > 0 && choice_.skips_bad_lines;
+  if (usual.is_flawless() || is_usable) {
+    if (!form.is_encoded || !choice_.has_columns()) return usual;
+    const DumpSourceName& name = name_of_source(form.source);
+    usual.notes.push_back(text_->name() + " looks like an export of " + name.product +
+                          ", but is read as it is. --source " + name.word + " decodes its values");
+    return usual;
+  }
+  if (usual.format == Format::csv && form.source != DumpSource::mongodb) {
+    text_->rewind(0);
+    const bool has_escapes =
+        guess_backslashes(*text_).value_or(BackslashGuess()).has_escaped_quotes;
+    form.source = has_escapes ? DumpSource::cassandra : DumpSource::none;
+  } else if (usual.format == Format::tsv && may_be_usual && !form.is_cqlsh_table) {
+    return usual;
+  }
+  if (form.source == DumpSource::none) return usual;
+  const FileChoice before = choice_;
+  Reading dump = read_dump(form.source);
+  const DumpSourceName& name = name_of_source(form.source);
+  const std::string note = text_->name() + " is read as an export of " + name.product;
+  const bool is_better = usual.format != Format::csv && (usual.refusal || dump.good >= usual.good);
+  if (dump.is_flawless() || is_better) {
+    auto& lines = dump.is_flawless() ? dump.notes : dump.problems.first;
+    lines.insert(lines.begin(), note);
+    return dump;
+  }
+  choice_ = before;
+  if (usual.refusal && dump.refusal && form.source != DumpSource::cassandra) return dump;
+  const std::string advice =
+      std::string("If ") + name.product + " has written it, add --source " + name.word;
+  if (usual.refusal) usual.refusal->message += ". " + advice;
+  usual.problems.first.push_back(advice);
+  return usual;
+}
+
+RecordFile::Reading RecordFile::read_dump(DumpSource source) {
+  const DumpForm form = find_dump_form(source);
+  choice_.source = source;
+  if (choice_.list.empty()) choice_.list = form.list;
+  is_cqlsh_table_ = form.is_cqlsh_table;
+  text_->rewind(choice_.title_lines.value_or(0));
+  const std::string_view head = trimmed(text_->read().value_or(""), " \t\r\n");
+  const bool is_json = head.starts_with('{') || head.starts_with('[');
+  if (!choice_.format && choice_.separator == '\0') {
+    choice_.format = is_json ? Format::json_lines : format_of(choice_.path).value_or(Format::csv);
+  }
+  BackslashGuess guess;
+  if (source == DumpSource::cassandra && choice_.format.value_or(Format::csv) == Format::csv) {
+    // Quotation marks with backslashes would confuse the search for the separator.
+    const std::string_view line = first_line(head);
+    if (choice_.separator == '\0' && line.contains(',') &&
+        line.find_first_of(";|\t") > line.find(',')) {
+      choice_.separator = ',';
+    }
+    if (choice_.backslashes == Backslashes::plain && choice_.has_escapes != false) {
+      text_->rewind(0);
+      guess = guess_backslashes(*text_).value_or(BackslashGuess());
+      choice_.backslashes = guess.backslashes;
+    }
+  }
+  Reading reading = choose_reading();
+  if (!guess.note.empty()) reading.notes.push_back(text_->name() + ": " + guess.note);
+  return reading;
 }
 
 RecordFile::Reading RecordFile::choose_reading() {
@@ -304,7 +479,16 @@ RecordFile::Reading RecordFile::read_after(std::uint64_t title_lines) {
 }
 
 bool RecordFile::may_read_literally(const Reading& usual) const {
-  if (usual.format == Format::json_lines) return choice_.has_escapes != true;
+  if (!choice_.list.empty() || choice_.backslashes != Backslashes::plain ||
+      !choice_.column_names.empty() || !choice_.number_columns.empty()) {
+    return false;
+  }
+  if (usual.format == Format::json_lines) {
+    // If a file of several lines per object is cut off, its lines would only hide that.
+    return choice_.has_escapes != true &&
+           (choice_.source == DumpSource::none || choice_.skips_bad_lines);
+  }
+  if (choice_.source != DumpSource::none) return false;
   // These options say that the file is no export, and each doubt about it needs an answer.
   const bool is_described = choice_.format == Format::csv || choice_.separator != '\0' ||
                             choice_.has_escapes || choice_.has_header || choice_.has_columns();
@@ -364,12 +548,24 @@ Result<void> RecordFile::find_format(Reading& reading) {
     if (!shape) return std::unexpected(shape.error());
     reading.shape = *shape;
     if (!is_declared && shape->separator == '\t') format = Format::tsv;
-    if (format == Format::csv && shape->has_blanks) {
+    if (format == Format::csv && shape->has_blanks && choice_.backslashes == Backslashes::plain) {
       reading.notes.push_back(
           text_->name() +
           ": blanks around fields are removed, because a blank follows each separator. To "
           "keep the blanks of a field, put it in quotation marks");
     }
+  }
+  const bool names_columns = !choice_.column_names.empty() || !choice_.number_columns.empty();
+  if (format == Format::json_lines ? names_columns : !choice_.list.empty()) {
+    return fail(ErrorCode::invalid_argument,
+                format == Format::json_lines
+                    ? "--columns and --numbers are for tables, and " + text_->name() + " is JSON"
+                    : "--list is for JSON, and " + text_->name() + " is a table");
+  }
+  if (format != Format::csv && choice_.backslashes != Backslashes::plain) {
+    return fail(ErrorCode::invalid_argument,
+                "--escapes quoted, once and twice are for CSV, and " + text_->name() +
+                    " is not read as CSV; --separator reads it as CSV");
   }
   if (format == Format::tsv || choice_.has_escapes != true) return {};
   return fail(ErrorCode::invalid_argument,
@@ -390,6 +586,7 @@ Result<void> RecordFile::check(Reading& reading) {
     if (!*got) return {};
     if (entry.problem.empty()) {
       ++reading.good;
+      reading.keys.add(entry.record, may_repeat_keys(choice_, entry.record));
       reading.has_plain_keys = reading.has_plain_keys || entry.record.sort_key.empty();
       reading.has_typed_values |= entry.record.type != client::ValueType::text;
     } else if (++reading.problems.count <= problems_shown) {
@@ -420,16 +617,25 @@ Result<void> RecordFile::read_tsv(Reading& reading) {
 Result<std::unique_ptr<RecordFile::Reader>> RecordFile::start(Reading& reading) {
   auto lines = start_format(reading);
   if (!lines) return lines;
-  return std::make_unique<RedisReader>(*std::move(lines), reading.collections);
+  std::unique_ptr<Reader> records = std::move(*lines);
+  if (choice_.sorts_numbers) records = std::make_unique<NumericSortReader>(std::move(records));
+  return std::make_unique<RedisReader>(std::move(records), reading.collections);
 }
 
 Result<std::unique_ptr<RecordFile::Reader>> RecordFile::start_format(Reading& reading) {
   text_->rewind(reading.title_lines);
-  if (reading.format == Format::json_lines) {
-    if (reading.is_literal) return std::make_unique<JsonLineReader>(*text_, choice_);
-    return std::make_unique<ObjectReader>(*text_, choice_);
+  if (reading.format != Format::json_lines) return start_table(reading);
+  if (reading.is_literal || is_cqlsh_table_) {
+    return std::make_unique<JsonLineReader>(*text_, choice_, reading.remarks, is_cqlsh_table_);
   }
+  return std::make_unique<ObjectReader>(*text_, choice_, reading.remarks);
+}
+
+Result<std::unique_ptr<RecordFile::Reader>> RecordFile::start_table(Reading& reading) {
   const auto rows = [&]() -> std::unique_ptr<Rows> {
+    if (choice_.backslashes != Backslashes::plain) {
+      return std::make_unique<BackslashRows>(*text_, reading.shape.separator, choice_.backslashes);
+    }
     if (reading.format == Format::csv) {
       return std::make_unique<CsvRows>(*text_, reading.shape, choice_.skips_bad_lines);
     }
@@ -458,11 +664,16 @@ Result<std::unique_ptr<RecordFile::Reader>> RecordFile::start_format(Reading& re
   // Without chosen columns, the note of a CSV file is about its first line already.
   const bool is_in_doubt = !reading.has_header && !choice_.has_header && choice_.skip == 0 &&
                            (reading.format == Format::tsv || columns->note().empty());
-  if (is_in_doubt && has_title(first, *table)) add_note(title_warning);
-  if (!reading.has_header) {
-    text_->rewind(reading.title_lines);
-    table = rows();
+  if (is_in_doubt && choice_.column_names.empty()) {
+    if (looks_like_title(first, next_rows(*table, rows_below_title))) add_note(title_warning);
+  } else if (!choice_.value) {
+    const std::string advice = columns->number_advice(next_rows(*table, rows_with_numbers));
+    if (!advice.empty()) reading.import_advice = text_->name() + ": " + advice;
   }
+  text_->rewind(reading.title_lines);
+  table = rows();
+  if (reading.has_header) got = table->next(first);
+  if (!got) return std::unexpected(got.error());
   return std::make_unique<TableReader>(std::move(table), std::move(*columns));
 }
 

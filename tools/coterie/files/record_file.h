@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -10,6 +11,7 @@
 #include "tools/coterie/files/byte_source.h"
 #include "tools/coterie/files/choice.h"
 #include "tools/coterie/files/csv_shape.h"
+#include "tools/coterie/files/key_text.h"
 #include "tools/coterie/files/redis_lines.h"
 #include "tools/coterie/files/text.h"
 
@@ -19,6 +21,12 @@ namespace coterie::tool {
 struct Problems {
   std::uint64_t count = 0;
   std::vector<std::string> first;  // error messages for the first few unreadable records
+};
+
+/// What the readers have noticed in an export of another database.
+struct Remarks {
+  std::map<std::string_view, std::uint64_t> left_out;  // counts each Document::left_out
+  std::string missing_pages;
 };
 
 /// Reads records from a file.
@@ -36,6 +44,17 @@ class RecordFile {
   /// open().
   [[nodiscard]] Result<std::optional<FileRecord>> next();
 
+  /// Frees the file and its buffers. resume() must come before the next call of next().
+  void suspend();
+  /// Opens the file again, and goes to its first record.
+  [[nodiscard]] Result<void> resume();
+
+  /// Returns the database that has exported the file, as it was named or recognized.
+  [[nodiscard]] DumpSource source() const { return choice_.source; }
+  /// Moves out what the check has learned about the keys.
+  [[nodiscard]] KeySurvey take_keys() { return std::move(reading_.keys); }
+  /// Returns advice on options for new imports, which a comparison does not need.
+  [[nodiscard]] const std::string& import_advice() const { return reading_.import_advice; }
   [[nodiscard]] const Problems& problems() const { return reading_.problems; }
   /// Returns the number of good records in the file, including the skipped ones.
   [[nodiscard]] std::uint64_t total() const { return reading_.good; }
@@ -79,7 +98,10 @@ class RecordFile {
     bool has_plain_keys = false;
     bool has_typed_values = false;
     std::shared_ptr<CollectionIds> collections = std::make_shared<CollectionIds>();
+    std::shared_ptr<Remarks> remarks = std::make_shared<Remarks>();
+    KeySurvey keys{};
     std::vector<std::string> notes{};
+    std::string import_advice{};
     std::optional<Error> refusal{};
     Problems problems{};
     std::uint64_t good = 0;
@@ -88,6 +110,9 @@ class RecordFile {
   };
 
   RecordFile(FileChoice choice, Text text);
+  Reading recognize();
+  Reading read_dump(DumpSource source);
+  DumpForm find_dump_form(DumpSource known);
   Reading choose_reading();
   Reading read_after(std::uint64_t title_lines);
   [[nodiscard]] bool may_read_literally(const Reading& usual) const;
@@ -98,8 +123,10 @@ class RecordFile {
   Result<void> read_tsv(Reading& reading);
   Result<std::unique_ptr<Reader>> start(Reading& reading);
   Result<std::unique_ptr<Reader>> start_format(Reading& reading);
+  Result<std::unique_ptr<Reader>> start_table(Reading& reading);
 
   FileChoice choice_;
+  bool is_cqlsh_table_ = false;
   // The source of the file's text. It is on the heap, so that the parsers' references to it stay
   // valid when a RecordFile is moved.
   std::unique_ptr<Text> text_;

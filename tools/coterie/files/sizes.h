@@ -11,4 +11,7 @@ namespace coterie::tool {
 inline constexpr std::size_t record_text_most =
     6 * (limits::value_bytes_most + limits::key_bytes) + 1024;
 
+/// The maximum length of a JSON object that wraps a list of records, without that list.
+inline constexpr std::size_t wrapper_bytes_most = 1U << 20;
+
 }  // namespace coterie::tool

@@ -1,0 +1,53 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "tools/coterie/files/file_record.h"
+
+namespace coterie::tool {
+
+/// Joins several parts with "#". A backslash comes before each "#" and each backslash in a part, so
+/// different parts give different keys. A single part stays as it is.
+[[nodiscard]] Bytes joined_key(const std::vector<Bytes>& parts);
+
+/// Returns true if a sort key is a number, or has one between its "#".
+[[nodiscard]] bool has_numeric_part(std::string_view sort_key);
+
+/// Writes the numbers of a sort key so that their bytes sort as the numbers do. A number gets 20
+/// digits before its point, and a negative number is "-" and its difference to 10^20. Error:
+/// `invalid_argument` if a number is too large. Stored keys depend on this form.
+[[nodiscard]] Result<Bytes> numeric_sort_key(std::string_view sort_key);
+
+/// Looks at the keys of an import, to find repeated keys and numbers that sort in the wrong order.
+class KeySurvey {
+ public:
+  /// Only this many keys are searched for repetitions, with 8 bytes of memory for each.
+  static constexpr std::size_t keys_most = 8'000'000;
+
+  void add(const FileRecord& record, bool finds_repetitions);
+  void add(KeySurvey other);
+
+  /// Returns true if the numbers in the sort keys have different lengths, or are negative.
+  [[nodiscard]] bool has_disordered_numbers() const { return has_disordered_numbers_; }
+  [[nodiscard]] std::uint64_t sort_keys_without_numbers() const { return without_numbers_; }
+  /// Returns the hash of a key that several records have.
+  [[nodiscard]] std::optional<std::uint64_t> repeated_hash();
+  [[nodiscard]] static std::uint64_t hash_of_key(const FileRecord& record);
+
+ private:
+  void add_width(std::size_t part, std::size_t digits);
+
+  std::vector<std::uint64_t> hashes_;
+  std::vector<std::size_t> widths_;  // of the last number in each part; 0 if there was none
+  bool has_disordered_numbers_ = false;
+  std::uint64_t without_numbers_ = 0;
+};
+
+}  // namespace coterie::tool
