@@ -149,6 +149,16 @@ TEST_CASE("a dropped index leaves nothing behind, also after a restart") {
   CHECK(store.copy.contents(Space::meta).empty());
 }
 
+TEST_CASE("a small index is built before the entries of a dropped one are erased") {
+  Shop store;
+  for (int i = 0; i < 2000; ++i) store.put(std::to_string(i), {"[1,2,3,4,5,6,7,8]"});
+  store.copy.learn(with_index(without_index(store.copy.epoch()), {"a"}));
+  while (store.copy.indexes().status().back().state != Status::State::ready) store.copy.step();
+  CHECK(store.copy.contents(Space::hints).size() == 16'000);
+  store.copy.finish();
+  CHECK(store.copy.contents(Space::hints).empty());
+}
+
 TEST_CASE("a scrub adds missing entries, erases the others, and corrects the counts") {
   Shop store;
   store.put("kept", {"1"});
