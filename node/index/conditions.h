@@ -53,6 +53,11 @@ class Conditions {
   }
   /// Returns the number of the fields whose lists the query may read, or 0 if there are no lists.
   [[nodiscard]] std::size_t lists() const { return has_lists_ ? fields_ : 0; }
+  /// Treats the index like one that has only the list of its first field.
+  void drop_lists() {
+    has_lists_ = false;
+    entry_fields_ = 1;
+  }
   [[nodiscard]] bool asks_for_null() const;
   [[nodiscard]] std::uint64_t hash(std::uint64_t seed) const;
 

@@ -47,7 +47,9 @@ BytesView ListChoice::listed(BytesView bound) const {
   const std::size_t most =
       groups_.empty() ? limits::index_entry_term_bytes : group().size() + listed_value_bytes;
   const std::size_t bytes = bytes_of_values(bound.substr(0, most), field() + 1);
-  if (bytes == 0) return groups_.empty() ? bound : bound.substr(0, most);
+  // The entry of a value that fills it has the position of the record's whole term.
+  if (groups_.empty() && (bytes == 0 || bytes == most)) return bound;
+  if (bytes == 0) return bound.substr(0, most);
   return field() + 1 == fields_ ? bound : bound.substr(0, bytes);
 }
 
@@ -70,26 +72,37 @@ std::vector<Interval> ListChoice::positions_for(const std::vector<Interval>& ran
 }
 
 bool ListChoice::enter(BytesView term, std::size_t records) {
-  const bool can_sort = records <= limits::query_sorted_records;
   if (field() + 1 >= fields_ || term.size() > group_bytes_most ||
       bytes_of_values(term, field() + 1) == 0) {
     return false;
   }
   // An estimate may be too high, so only a counted excess overrules the choice to sort.
   if (term == given_up_ && records != SIZE_MAX) return false;
-  groups_.push_back({Bytes(term), can_sort ? records : SIZE_MAX});
+  groups_.push_back({.term = Bytes(term), .records = records});
+  return true;
+}
+
+bool ListChoice::give_up(std::size_t more_gets) {
+  const auto dearer = std::ranges::find_if(groups_, [more_gets](const Group& each) {
+    return each.records <= limits::query_sorted_records &&
+           each.vain_gets + more_gets > each.records;
+  });
+  if (dearer == groups_.end()) return false;
+  given_up_ = std::move(dearer->term);
+  groups_.erase(dearer, groups_.end());
   return true;
 }
 
 void ListChoice::end_round(const std::vector<Interval>& ranges, std::size_t vain_gets) {
   while (!groups_.empty() && positions_for(ranges).empty()) groups_.pop_back();
-  for (std::size_t at = 0; at < groups_.size(); ++at) {
-    if (vain_gets > groups_[at].spare_gets) {
-      given_up_ = std::move(groups_[at].term);
-      return groups_.resize(at);
-    }
-    groups_[at].spare_gets -= vain_gets;
-  }
+  for (Group& each : groups_) each.vain_gets += vain_gets;
+}
+
+bool ListChoice::is_wasteful(std::size_t matches) const {
+  // The first page should decide, and it has no time for as many gets as a large group needs.
+  constexpr std::size_t trial_share = 16;
+  return !groups_.empty() &&
+         groups_.front().vain_gets > matches + groups_.front().records / trial_share;
 }
 
 }  // namespace coterie::index

@@ -42,14 +42,19 @@ class ListChoice {
   /// Turns to the list of the next field, for the group with this term. Returns false if the query
   /// should sort the group itself. `records` estimates its size.
   bool enter(BytesView term, std::size_t records);
-  /// Leaves the groups that lie outside `ranges`. A list also names maps of other groups, so it is
-  /// left as well when these have cost as many gets as sorting the group would.
+  /// Leaves the groups that lie outside `ranges`. A *vain* get has found no result, for example
+  /// because a list has named a map of another group.
   void end_round(const std::vector<Interval>& ranges, std::size_t vain_gets);
+  /// Leaves a group if sorting it is cheaper than its vain gets and `more_gets`. Returns true then.
+  bool give_up(std::size_t more_gets);
+  /// Returns true if a query that need not sort would probably be cheaper in the first list.
+  [[nodiscard]] bool is_wasteful(std::size_t matches) const;
 
  private:
   struct Group {
     Bytes term;
-    std::size_t spare_gets = 0;
+    std::size_t records = 0;
+    std::size_t vain_gets = 0;
   };
 
   [[nodiscard]] BytesView listed(BytesView bound) const;

@@ -17,8 +17,10 @@ namespace coterie::index {
 namespace {
 
 constexpr std::uint8_t cursor_format = 1;
+/// The positions in such a cursor have only the first field, although the index has more lists.
+constexpr std::uint8_t first_list_cursor_format = 2;
 constexpr std::size_t first_round_entries = 128;
-/// A query sorts a group itself if that has at most so many times the entries that a round wants.
+/// A query sorts a group itself if the group is at most this many times as large as a round.
 constexpr std::size_t sorted_share = 2;
 /// A value counts at least this many bytes towards a page, which limits the siblings in a frame.
 constexpr std::size_t sibling_weight = 64;
@@ -93,10 +95,11 @@ Result<void> Query::resume(BytesView cursor) {
   const std::uint64_t id = reader.u64();
   const std::uint64_t hash = reader.u64();
   const BytesView bound = reader.sized();
-  last_rank_ = reader.sized();
+  const BytesView last_rank = reader.sized();
   const BytesView covered = cursor.substr(0, cursor.size() - reader.left());
-  if (reader.u64() != hash64(covered) || !reader.finished() || format != cursor_format ||
-      bound.empty() || bound.size() > limits::index_bound_bytes) {
+  const bool is_known = format == cursor_format || format == first_list_cursor_format;
+  if (reader.u64() != hash64(covered) || !reader.finished() || !is_known || bound.empty() ||
+      bound.size() > limits::index_bound_bytes) {
     return wrong("is damaged, or does not come from a query");
   }
   if (id != index_.id) {
@@ -106,16 +109,42 @@ Result<void> Query::resume(BytesView cursor) {
   if (hash != hash_) {
     return wrong("belongs to another query; keep the values and the order from page to page");
   }
+  if (format == first_list_cursor_format && may_drop_lists()) drop_lists();
+  is_first_page_ = false;
+  last_rank_ = last_rank;
   advance_to(Bytes(bound));
   has_advanced_ = false;
   return {};
 }
 
+bool Query::needs_order() const {
+  return shape_ != wire::RangeShape::count && !conditions_.names_terms();
+}
+
+/// A query that needs no order can read a group of any size in the first list. Its positions are
+/// then different, so it must choose that before it has returned a page.
+bool Query::may_drop_lists() const {
+  return is_first_page_ && conditions_.lists() > 1 && !needs_order();
+}
+
+/// Begins the query again, in the list of the first field.
+void Query::drop_lists() {
+  conditions_.drop_lists();
+  has_dropped_lists_ = true;
+  lists_ = ListChoice(0);
+  ranges_ = conditions_.entry_ranges();
+  bound_.reset();
+  last_rank_.clear();
+  known_.clear();
+  results_.clear();
+  result_bytes_ = count_ = 0;
+  rounds_ = 0;
+}
+
 /// Returns true if the entries with the same term as this one are not in the order of the results.
 bool Query::must_sort(BytesView position) const {
-  if (conditions_.is_partial(term_in(position))) return true;
-  return shape_ != wire::RangeShape::count && !conditions_.names_terms() &&
-         conditions_.is_cut(term_in(position));
+  const BytesView term = term_in(position);
+  return conditions_.is_partial(term) || (needs_order() && conditions_.is_cut(term));
 }
 
 /// Returns the bound at which a round ends if it leaves out this position. The bound does not
@@ -168,8 +197,8 @@ wire::IndexScan Query::scan() {
   return out;
 }
 
-/// Estimates how many entries have the term of `next`, if so many lie before it. Their tokens are
-/// spread evenly. Returns 0 if the query should sort them itself.
+/// Estimates how many entries have the term of `next`, if so many lie before it. It assumes that
+/// their tokens are spread evenly. Returns 0 if the query should sort them itself.
 std::size_t Query::group_size(std::size_t entries, BytesView next) const {
   // A shard can seek the records of one partition key only in the list of the first field.
   if (!partition_key_.empty()) return 0;
@@ -181,18 +210,17 @@ std::size_t Query::group_size(std::size_t entries, BytesView next) const {
 Error Query::too_many_to_sort() const {
   std::string why = "the query would have to sort more than " +
                     std::to_string(limits::query_sorted_records) + " records. ";
-  if (conditions_.lacks_later_fields()) {
-    why += "Their first field is equal. Give an equal value for each field, or only count";
-    if (index_.form != TermForm::hashed) {
-      why +=
-          ", or drop the index and create it again when all members run a later version than 0.4";
-    }
+  if (conditions_.lists() > 0) {
+    why += "A field of theirs begins with the same " + std::to_string(listed_value_bytes) +
+           " bytes or more. Index shorter values";
+  } else if (!conditions_.lacks_later_fields()) {
+    why += "Their fields begin with the same " + std::to_string(limits::index_entry_term_bytes) +
+           " bytes. Give an equal value for each field, or only count";
   } else {
-    const bool has_lists = conditions_.lists() > 0;
-    why += "Their fields begin with the same " +
-           std::to_string(has_lists ? listed_value_bytes : limits::index_entry_term_bytes) +
-           " bytes. Index shorter values" +
-           (has_lists ? "" : ", give an equal value for each field, or only count");
+    why +=
+        "Their first field is equal. Give an equal value for each field, or only count. An "
+        "index without --equal-only has no such limit if it is created after the upgrade from "
+        "0.4";
   }
   return {.code = ErrorCode::too_large, .message = "index " + index_.name + ": " + why};
 }
@@ -228,20 +256,33 @@ Result<std::optional<std::vector<Bytes>>> Query::choose(Candidates candidates) {
   if (!is_stuck) {
     std::erase_if(entries, [&](const auto& each) { return !is_before(each.first, round_.bound); });
   }
-  const bool is_too_many = entries.size() > limits::query_sorted_records + wanted;
-  if (is_stuck || is_too_many) {
-    const std::size_t size = is_too_many ? SIZE_MAX : group_size(entries.size(), *next);
-    const BytesView term = term_in(is_too_many ? nth(0) : *next);
-    round_ = {};
-    if (size > sorted_share * wanted && lists_.enter(term, size)) return std::nullopt;
-    if (is_too_many) return std::unexpected(too_many_to_sort());
-    round_ = {.held = std::move(entries), .held_until = descends_ ? *next + '\0' : *next};
+  if (entries.size() > limits::query_sorted_records + wanted) {
+    if (!change_list(term_in(nth(0)), SIZE_MAX, entries.size())) {
+      return std::unexpected(too_many_to_sort());
+    }
+    return std::nullopt;
+  }
+  if (is_stuck) {
+    if (!change_list(term_in(*next), group_size(entries.size(), *next), entries.size())) {
+      round_ = {.held = std::move(entries), .held_until = descends_ ? *next + '\0' : *next};
+    }
     return std::nullopt;
   }
   if (const BytesView group = lists_.group(); !round_.bound && !group.empty()) {
     round_.bound = descends_ ? Bytes(group) : end_of_prefix(group);
   }
   return keys_to_get(std::move(candidates));
+}
+
+/// A group has about `records` records, of which the round has seen `entries`. Returns true if the
+/// round begins again in another list, instead of sorting them.
+bool Query::change_list(BytesView term, std::size_t records, std::size_t entries) {
+  round_ = {};
+  const bool is_large = records > sorted_share * entries_wanted();
+  if ((is_large && lists_.enter(term, records)) || lists_.give_up(entries)) return true;
+  if (records != SIZE_MAX || !may_drop_lists()) return false;
+  drop_lists();
+  return true;
 }
 
 std::vector<Bytes> Query::keys_to_get(Candidates candidates) {
@@ -335,6 +376,9 @@ void Query::end_round() {
   const std::size_t vain_gets = round.gets - round.matches.size();
   take_matches(std::move(round));
   lists_.end_round(ranges_, vain_gets);
+  if (is_complete()) return;
+  if (may_drop_lists() && lists_.is_wasteful(count_ + results_.size())) return drop_lists();
+  lists_.give_up(0);
 }
 
 void Query::take_matches(Round round) {
@@ -378,7 +422,7 @@ wire::FindReply Query::page() {
   if (ranges_.empty()) return out;
   cursor_.clear();
   ByteWriter writer(cursor_);
-  writer.u8(cursor_format);
+  writer.u8(has_dropped_lists_ ? first_list_cursor_format : cursor_format);
   writer.u64(index_.id);
   writer.u64(hash_);
   writer.sized(descends_ ? ranges_.back().to : ranges_.front().from);

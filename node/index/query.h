@@ -95,6 +95,10 @@ class Query {
   [[nodiscard]] bool precedes(BytesView one, BytesView other) const {
     return descends_ ? other < one : one < other;
   }
+  [[nodiscard]] bool needs_order() const;
+  [[nodiscard]] bool may_drop_lists() const;
+  void drop_lists();
+  [[nodiscard]] bool change_list(BytesView term, std::size_t records, std::size_t entries);
   [[nodiscard]] bool must_sort(BytesView position) const;
   [[nodiscard]] Bytes bound_before(BytesView position) const;
   [[nodiscard]] bool is_before(BytesView position, const std::optional<Bytes>& bound) const;
@@ -132,6 +136,8 @@ class Query {
   std::size_t result_bytes_ = 0;
   std::uint32_t count_ = 0;
   unsigned rounds_ = 0;
+  bool is_first_page_ = true;
+  bool has_dropped_lists_ = false;
   bool is_full_ = false;
   bool has_advanced_ = false;
   Bytes cursor_;

@@ -50,7 +50,8 @@ void add_map_terms(const Record& record, const Index& index, std::size_t field, 
     terms.all.push_back(list_term(field, {}, values.common.at(field).front()));
   }
   // Another copy may have removed the later field without having seen the first one. It then has no
-  // entry, so this copy lists null. That cannot happen if one actor has written both in this order.
+  // entry, so this copy lists null. If one actor has written the later field with or after the
+  // first one, neither a removal nor an expiry can do that.
   for (const merging::Element& first : firsts) {
     const auto follows = [&first](const Sibling* later) {
       return later->dot.actor == first.sibling->dot.actor &&
@@ -138,8 +139,9 @@ std::vector<Terms> TermReader::terms_of(const Record& record, const Bucket& buck
       }
       const std::size_t fields = entry_fields(bucket, index);
       const FieldValues values = FieldValues::of(json_, index, fields);
+      const std::size_t lists = has_field_lists(bucket, index) ? fields : 1;
       // Many siblings must not multiply the limit.
-      if (values.is_wide(fields) || out[i].all.size() > limits::index_terms) {
+      if (values.is_wide(fields) || out[i].all.size() > lists * limits::index_terms) {
         out[i].all.emplace_back();
       } else {
         add_contents(values, out[i]);

@@ -558,7 +558,9 @@ class Indexes(unittest.TestCase):
         self.assertIn("install a newer version", cluster.try_admin(*typed)[2])
         # The old node may run the query. It rounds, and so also finds the other serial number.
         self.assertIn("2", find(serial + "2"))
-        self.assertEqual(find("x", "null", "--null"), [])
+        code, _, said = run([COTERIE, "find", cluster.seeds()[0], "by", "x", "null", "--null"])
+        self.assertNotEqual(code, 0)
+        self.assertIn("null", said)
 
         restart(NODE)
         wait_until(lambda: find("x", "null", "--null") == ["3"], "the entries for null")

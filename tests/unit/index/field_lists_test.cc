@@ -76,6 +76,45 @@ TEST_CASE("a query sorts a group itself if maps of other groups are in its way")
   CHECK(maps.page(newest, "100").gets < 500);
 }
 
+TEST_CASE("a count turns to the first list if maps of other groups are in its way") {
+  Tickets maps(3000, true, [](int at) { return at % 3 == 0; });
+  Question late{
+      .equal = {text_value("open")}, .from = number_value("301"), .shape = wire::RangeShape::count};
+  CHECK(maps.count(late) == 900);
+  CHECK(maps.ask(late).value().gets < 1500);
+  late.rounds = 3;
+  CHECK(maps.count(late) == 900);
+}
+
+TEST_CASE("a small group is sorted if other groups have too many values with the same start") {
+  Tickets maps(200, true, [](int) { return true; });
+  maps.copy.learn(with_index(without_index(maps.copy.epoch()), {"status", "url"}));
+  maps.copy.finish();
+  const Bytes start(listed_value_bytes, 'u');
+  for (std::size_t at = 0; at < limits::query_sorted_records + 1100; ++at) {
+    const std::string name = std::to_string(at);
+    maps.put(name,
+             {field_of("status", at < 200 ? "open" : "other"), field_of("url", start + name)});
+  }
+  CHECK(maps.page(newest, "99").gets == 200);
+  const Question other{.equal = {text_value("other")}};
+  CHECK(maps.refusal(other, {}, ErrorCode::too_large).contains("Index shorter values"));
+  CHECK(maps.page({.equal = {text_value("other"), text_value(start + "777")}}, "777").count == 1);
+}
+
+TEST_CASE("first fields that just fill an entry are counted once") {
+  for (std::size_t less = 2; less <= 4; ++less) {
+    Tickets maps(0, true, {});
+    const Bytes status(limits::index_entry_term_bytes - less, 's');
+    for (int at = 0; at < 1100; ++at) {
+      maps.put(std::to_string(at), {field_of("status", status), field_of("opened", "1")});
+    }
+    CHECK(maps.count({.equal = {text_value(status), number_value("1")},
+                      .shape = wire::RangeShape::count,
+                      .rounds = 1}) == 1100);
+  }
+}
+
 TEST_CASE("a map is found whose later field only a copy without the first one has removed") {
   Tickets tickets(200, true, [](int) { return true; });
   const Bytes key = key_for("late");
