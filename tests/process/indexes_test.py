@@ -237,6 +237,9 @@ class Indexes(unittest.TestCase):
 
         for words, expected, text in (
                 ("export a --from z --to b", 0, "swap"),
+                ("find by --from 20 --to 5 --descending", 0, "swap"),
+                ("find by 1,000 --count", 0, "as in JSON"),
+                ("find by 5 --from 6 --to 20", 0, "type number"),
                 ("export a --limit 010", 0, "means 8"),
                 ("export a --limit 1,000", 2, "only digits"),
                 ("add x 99999999999999999999", 2, "64 bits"),

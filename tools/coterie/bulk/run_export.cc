@@ -267,6 +267,7 @@ Exit run_find(const Arguments& arguments, client::Client& client) {
   const SystemClock clock;
   const Instant begun = clock.now();
   const auto failure = print_matches(arguments, client, printer);
+  if (!failure && printer.records() == 0) explain_no_match(arguments, client);
   return finish_printing(arguments, printer, failure, clock.now() - begun);
 }
 
