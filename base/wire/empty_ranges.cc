@@ -92,7 +92,8 @@ std::string why_no_sort_keys(BytesView from, BytesView to, BytesView prefix) {
   const auto high = json_number_in(to);
   if (!low || !high || *low > *high) return swapped_bounds;
   return "sort keys are compared as bytes, and 20 comes before 5, so nothing can match; give all "
-         "numbers in sort keys and bounds the same length, with leading zeros";
+         "numbers in sort keys and bounds the same length, with leading zeros, as the option "
+         "--numeric-sort of `coterie` does";
 }
 
 std::string why_no_match(const Find& find, const std::function<FieldSample(std::size_t)>& sample) {

@@ -47,7 +47,7 @@ BytesView ListChoice::listed(BytesView bound) const {
   const std::size_t most =
       groups_.empty() ? limits::index_entry_term_bytes : group().size() + listed_value_bytes;
   const std::size_t bytes = bytes_of_values(bound.substr(0, most), field() + 1);
-  // The entry of a value that fills it has the position of the record's whole term.
+  // If the first field fills the entry, the entry's position equals that of the whole term.
   if (groups_.empty() && (bytes == 0 || bytes == most)) return bound;
   if (bytes == 0) return bound.substr(0, most);
   return field() + 1 == fields_ ? bound : bound.substr(0, bytes);
@@ -84,6 +84,8 @@ bool ListChoice::enter(BytesView term, std::size_t records) {
 
 bool ListChoice::give_up(std::size_t more_gets) {
   const auto dearer = std::ranges::find_if(groups_, [more_gets](const Group& each) {
+    // Instead of a refusal, even a group is tried that seems too large.
+    if (more_gets > limits::query_sorted_records) return each.records != SIZE_MAX;
     return each.records <= limits::query_sorted_records &&
            each.vain_gets + more_gets > each.records;
   });

@@ -40,7 +40,8 @@ class ListChoice {
   [[nodiscard]] std::vector<Interval> positions_for(const std::vector<Interval>& ranges) const;
 
   /// Turns to the list of the next field, for the group with this term. Returns false if the query
-  /// should sort the group itself. `records` estimates its size.
+  /// should sort the group itself. `records` estimates its size. It is SIZE_MAX if the group has
+  /// proved too large to sort.
   bool enter(BytesView term, std::size_t records);
   /// Leaves the groups that lie outside `ranges`. A *vain* get has found no result, for example
   /// because a list has named a map of another group.

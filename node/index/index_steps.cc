@@ -23,7 +23,7 @@ bool has_long_list(const Store& store, const KeptIndex& index, BytesView key) {
   return record && record->value;
 }
 
-constexpr std::int64_t small_build_bytes = 1 << 20;
+constexpr unsigned urgent_build_steps = 64;
 
 bool reads_records(Phase phase) {
   return phase == Phase::building || phase == Phase::rewriting;
@@ -35,13 +35,13 @@ Section section_of(BytesView key) {
 
 }  // namespace
 
-/// Drops go before builds, which may need their space. A build that has written little goes first,
+/// Drops go before builds, which may need their space. But the first steps of a build go first,
 /// so that the indexes of an emptied bucket answer at once. Scrubs go last.
 KeptIndex* IndexSteps::next_index() const {
-  const auto urgency = [this](const KeptIndex& index) {
+  const auto urgency = [](const KeptIndex& index) {
     if (index.is_built()) return 0;
     if (index.progress.is_dropped) return 2;
-    return index.counts().bytes < small_build_bytes && !has_failed_ ? 3 : 1;
+    return index.steps < urgent_build_steps ? 3 : 1;
   };
   KeptIndex* next = nullptr;
   for (auto& [id, index] : parts_.indexes.kept()) {
@@ -201,16 +201,12 @@ void IndexSteps::end_phase(KeptIndex& index, std::vector<Write>& out) const {
 Result<void> IndexSteps::step() {
   KeptIndex* index = next_index();
   if (index == nullptr) return {};
-  // After a failure, the disk may be full. Drops then go first until one of them has ended.
-  auto done = step(index);
-  has_failed_ = has_failed_ || !done;
-  return done;
-}
-
-Result<void> IndexSteps::step(KeptIndex* index) {
+  KeptIndex next = *index;
+  ++next.steps;
+  // If this step fails, the disk may be full, and drops must go first.
+  index->steps = urgent_build_steps;
   auto batch = read_batch(*index);
   if (!batch) return std::unexpected(batch.error());
-  KeptIndex next = *index;
   const Phase phase = next.progress.phase;
   std::vector<Write> writes;
   Result<void> done;
@@ -234,7 +230,6 @@ Result<void> IndexSteps::step(KeptIndex* index) {
     parts_.tell("has built the index " + next.progress.name);
   }
   if (is_gone) {
-    has_failed_ = false;
     parts_.tell("has erased the index " + next.progress.name);
     parts_.indexes.kept().erase(next.progress.id);
   }

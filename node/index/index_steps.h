@@ -44,7 +44,6 @@ class IndexSteps {
   };
 
   [[nodiscard]] KeptIndex* next_index() const;
-  [[nodiscard]] Result<void> step(KeptIndex* index);
   [[nodiscard]] Wanted range_of_step(const KeptIndex& index) const;
   [[nodiscard]] Result<Batch> read_batch(const KeptIndex& index) const;
   [[nodiscard]] Result<Terms> terms_of(const KeptIndex& index, BytesView key,
@@ -55,7 +54,6 @@ class IndexSteps {
 
   Parts parts_;
   std::uint32_t partitions_ = 1;
-  bool has_failed_ = false;
   std::size_t bytes_read_ = 0;  // in the current step
 };
 

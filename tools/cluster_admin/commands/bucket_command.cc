@@ -341,16 +341,13 @@ int empty_bucket(const Options& options, const BucketOptions& own) {
   if (!own.is_sure) {
     const std::string warning = "this erases all records of bucket " + own.name +
                                 " on all nodes. Only a backup can bring them back.\n";
-    const int code = confirm_by_name(
+    const int answer = confirm_by_name(
         options, {.warning = warning, .verb = "empty", .thing = "bucket", .name = own.name});
-    if (code != exit_well) return code;
+    if (answer != exit_well) return answer;
   }
   const Json order = {{"action", "empty_bucket"}, {"name", own.name}, {"confirmed", true}};
   const auto answer = tell_changes(options, order.dump());
   if (!answer) return answer.error();
-  if (!bucket_entry(options, own.name).value("indexes", Json::array()).empty()) {
-    wait_for_indexes_of(options, own.name);
-  }
   const auto read_notes = [](const Json& document) {
     Notes out;
     for (const auto& node : document.at("unconfirmed")) {
@@ -360,11 +357,18 @@ int empty_bucket(const Options& options, const BucketOptions& own) {
     }
     return out;
   };
-  return show_with_notes(options, *answer,
-                         Rendered{"bucket " + own.name +
-                                  " is empty, and keeps its settings and indexes. The nodes free "
-                                  "its space in the background.\n"},
-                         read_document(*answer, read_notes).value_or(Notes()));
+  const int code =
+      show_with_notes(options, *answer,
+                      Rendered{"bucket " + own.name +
+                               " is empty, and keeps its settings and indexes. The nodes free "
+                               "its space in the background.\n"},
+                      read_document(*answer, read_notes).value_or(Notes()));
+  // A user who interrupts the wait must know that the records are gone.
+  std::fflush(stdout);
+  if (!bucket_entry(options, own.name).value("indexes", Json::array()).empty()) {
+    wait_for_indexes_of(options, own.name);
+  }
+  return code;
 }
 
 int run_bucket(const Options& options, const BucketOptions& own) {

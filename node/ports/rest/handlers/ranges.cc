@@ -305,6 +305,7 @@ void delete_range(Exchange& exchange) {
   const Parameters& asked = exchange.parameters();
   const auto sort_keys = range_to_delete(exchange.request(), asked);
   if (!exchange.accepts(sort_keys) || !exchange.may(accounts::Role::write, asked.key)) return;
+  exchange.warn(wire::why_no_sort_keys(asked.from, asked.to, asked.prefix));
   const Clock& clock = exchange.context().loop.clock;
   const WallTime not_after = exchange.arrival() + stretched(limits::local_retry_time);
   const service::SessionStep step(exchange.session(),
