@@ -91,6 +91,9 @@ TEST_CASE("an incomplete or unsuitable file of DynamoDB is named") {
   CHECK_FALSE(both.says("may have more items"));
   CHECK(said(R"({"Items":[{"a":{"N":"1"}},)").says("cut off"));
   CHECK(said(R"({"Item":{"a":{"N":"x"}}})").says("no number"));
+  const std::string unusual = R"({"Table":"t","Items":[{"a":{"N":"1"}}]})";
+  CHECK(said(unusual).says("add --source dynamodb"));
+  CHECK(imported({"--key=a", "--source=dynamodb"}, {unusual}).keys == Words{"1"});
   CHECK(said(R"({"itemCount":1,"dataFileS3Key":"x"})").says("data/*.json.gz"));
   CHECK(said(R"({"Metadata":{},"Keys":{"a":{"S":"x"}}})").says("incremental"));
   CHECK(said("$ion_1_0 {Item:{a:1.}}").says("DYNAMODB_JSON"));
@@ -159,6 +162,8 @@ TEST_CASE("the tools of Cassandra give the same records, whatever they do with b
   CHECK(value("quoted") == R"(a\\nb)");
   CHECK(value("once") == R"(a\nb)");
   CHECK(value("twice") == "a\nb");
+  CHECK(imported({"--key=1", "--value=2", "--source=cassandra"}, {R"(k,"""a"",b")"}).values ==
+        Words{R"("a",b)"});
   CHECK(imported({"--key=a", "--source=cassandra"}, {"a,b\n1,\"x\n"}).says("does not end"));
 }
 

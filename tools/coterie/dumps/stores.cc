@@ -76,8 +76,12 @@ DumpForm form_of_json(std::string_view json, DumpSource known) {
     return {.source = has_member(top, "_rev") ? DumpSource::couchdb : DumpSource::mongodb};
   const std::string list = first_list(top, 3);
   if (list.empty()) return {};
-  return {.advice = "If the records are the objects in the list " + json_string(list) +
-                    ", add --list " + json_string(list)};
+  const DumpSource source = source_of_list({list, value_named(top, list)}, DumpSource::none);
+  const std::string option = source == DumpSource::none
+                                 ? "--list " + json_string(list)
+                                 : std::string("--source ") + name_of_source(source).word;
+  return {.advice = "If the records are the objects in the list " + json_string(list) + ", add " +
+                    option};
 }
 
 Result<Document> dynamodb_document(std::string_view object) {

@@ -59,6 +59,8 @@ bool BackslashRows::add_line(std::string_view line, bool is_quoted, Row& row) co
       row.fields.emplace_back();
     } else if (line[i] != '"') {
       field += line[i];
+    } else if (is_quoted && !is_last && line[i + 1] == '"') {
+      field += line[++i];  // as the tools write it if their escape character is the quotation mark
     } else if (is_quoted ? is_last || line[i + 1] == separator_ : field.empty()) {
       is_quoted = !is_quoted;
     } else {
