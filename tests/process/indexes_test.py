@@ -209,6 +209,24 @@ class Indexes(unittest.TestCase):
         self.assertIn("looks like seconds", answer.json()["error"]["message"])
         self.assertEqual(find("ann"), ["a", "b", "c"])
 
+    def test_a_large_group_of_a_merging_bucket_comes_in_order(self):
+        nodes = self.enterContext(LocalNodes("--nodes 3", ["tickets --resolver merge"]))
+        nodes.admin("index create tickets by --field status --field opened:number --wait")
+        tickets = self.enterContext(
+            coterie.Client(nodes.address(1), timeout=PATIENCE)).bucket("tickets")
+
+        def opening(number):
+            fields = {"status": "open" if number % 3 else "closed", "opened": str(number)}
+            if number % 2:
+                return coterie.Request.put(str(number), json.dumps(fields))
+            return coterie.Request.change(
+                str(number), [coterie.Operation.set_field(*pair) for pair in fields.items()])
+
+        tickets.batch(opening(number) for number in range(300))
+        newest = tickets.find("by", "open", descending=True, limit=5)
+        self.assertEqual([int(each.key) for each in newest], [299, 298, 296, 295, 293])
+        self.assertEqual(tickets.find_count("by", "open", start=150), 100)
+
     def test_numbers_and_bounds_that_mislead_are_named(self):
         nodes, _ = self.local("--nodes 1", "orders", 0)
         port = self.enterContext(httpx.Client(
@@ -228,6 +246,7 @@ class Indexes(unittest.TestCase):
         self.assertEqual(warning("POST", "/indexes/by", json={"equal": [6, "5"]}), "")
         self.assertIn("swap", warning("GET", "/indexes/by?from=20&to=5&only=count"))
         self.assertIn("swap", warning("GET", "/keys?key=a&from=z&to=b&descending=true"))
+        self.assertIn("swap", warning("DELETE", "/keys?key=a&from=z&to=b"))
         now_ms = int(time.time()) * 1000
         self.assertIn("subtract", warning("PUT", f"/keys/x?ttl_ms={now_ms}"))
         self.assertIn("divide",
