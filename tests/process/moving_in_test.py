@@ -9,7 +9,7 @@ import unittest
 
 from cluster import COTERIE, PATIENCE, Cluster
 
-DONE, FAILED, USAGE = 0, 1, 2
+DONE, FAILED, USAGE, NOT_FOUND = 0, 1, 2, 3
 
 
 class MovingIn(unittest.TestCase):
@@ -70,6 +70,8 @@ class MovingIn(unittest.TestCase):
         self.assertEqual(self.ends(DONE, "delete", "fan", "--numeric-sort", "--from", "5",
                                    "--to", "20"), ("15", ""))
         self.ends(DONE, "get", "fan", "--numeric-sort", "--sort-key", "119")
+        said = self.ends(NOT_FOUND, "get", "fan", "--sort-key", "99")[1]
+        self.assertIn("add --numeric-sort", said)
 
     def test_a_copy_with_siblings_is_equal(self):
         for value in ("tea", "jam"):

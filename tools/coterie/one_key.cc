@@ -11,6 +11,7 @@
 #include "base/env/posix/system.h"
 #include "tools/coterie/commands.h"
 #include "tools/coterie/files/json.h"
+#include "tools/coterie/files/key_text.h"
 #include "tools/coterie/output.h"
 #include "tools/coterie/redis_keys.h"
 
@@ -65,7 +66,19 @@ std::string sort_key_advice(const Arguments& arguments) {
              : "its records with sort keys keep their expiry. Name one with --sort-key";
 }
 
+bool has_padded_record(const Arguments& arguments, client::Client& client) {
+  client::Key key = key_of(arguments);
+  key.sort_key = numeric_sort_key(arguments.sort_key).value_or(arguments.sort_key);
+  if (key.sort_key == arguments.sort_key) return false;
+  const auto read =
+      client.get(key, {.deadline = time_for_hint(arguments), .r = quorum_for_hint(arguments)});
+  return read && read->is_found();
+}
+
 Error missing_record(const Arguments& arguments, client::Client& client) {
+  if (has_padded_record(arguments, client)) {
+    return {ErrorCode::not_found, "not found, but the padded sort key exists; add --numeric-sort"};
+  }
   const Missed missed = missed_records(arguments, client);
   if (missed == Missed::nothing) return {ErrorCode::not_found, "not found"};
   if (missed == Missed::unknown) {

@@ -216,7 +216,7 @@ TEST_CASE("padded numbers sort as numbers") {
   CHECK_FALSE(numeric_sort_key("-1e19"));
   CHECK(imported({"--numeric-sort"}, {"k\t7\tv\n"}).keys == Words{"k/00000000000000000007"});
   CHECK(imported({"--key=k", "--sort-key=s", "--numeric-sort"}, {"k,s\na,7\na,07\n"})
-            .says("several records have the key"));
+            .says(R"(merge the sort keys "7" and "07")"));
   CHECK(imported({"--key=k", "--sort-key=s"}, {"k,s\na,10\na,11\n"}).says("--numeric-sort") ==
         false);
 }
@@ -229,4 +229,73 @@ TEST_CASE("several files are one input") {
   CHECK(imported({"--key=_id"}, {files[1], files[1]}).says("several records have the key"));
   CHECK(imported({"--key=a"}, {"a,b\n1,x\n", "b,a\ny,2\n"}).keys == Words{"1", "2"});
   CHECK(imported({}, {"a\t1\n", "bad\n"}).keys.empty());
+}
+
+TEST_CASE("padding never merges sort keys, and can be repeated") {
+  CHECK(imported({"--numeric-sort", "--overwrite"}, {"a\t1.1\tx\na\t1.1\ty\n", "a\t1.10\tz\n"})
+            .says(R"(sort keys "1.1" and "1.10" of the key "a")"));
+  CHECK(imported({"--numeric-sort"}, {"a\t7\tx\na\t7\ty\n"}).values == Words{"x", "y"});
+  CHECK(imported({"--numeric-sort"}, {"a\t1#12e3\tx\na\t1#beef\ty\n"}).says("only some records"));
+  const Bytes padded = numeric_sort_key("-5#-0.25").value();
+  CHECK(numeric_sort_key(padded).value() == padded);
+}
+
+TEST_CASE("repeated keys are refused with the options for exports, and otherwise counted") {
+  const std::string rows = "p,mon,1\np,mon,2\n";
+  CHECK(imported({"--columns=s,d,h", "--key=s", "--sort-key=d"}, {rows}).says("several records"));
+  CHECK(imported({"--key=1", "--value=2"}, {"a,1\n", "a,2\n"}).says("several records"));
+  const Imported as_before = imported({"--key=1", "--value=3"}, {rows});
+  CHECK(as_before.values == Words{"1", "2"});
+  CHECK(as_before.says("repeats in 1 of the records"));
+}
+
+TEST_CASE("the CSV of an export is read as its tool has meant it") {
+  const Words cassandra = {"--source=cassandra", "--columns=k,v", "--key=k"};
+  CHECK(imported(cassandra, {"a;b,x\nc;d,y\n"}).keys == Words{"a;b", "c;d"});
+  CHECK(imported(cassandra, {"a;1,5\nb;2\n"}).keys == Words{"a", "b"});
+  CHECK(imported({"--key=1"}, {"a|b,x\n"}).says(R"(--separator "," or --separator "|")"));
+  CHECK(imported(cassandra, {"[1],x\n"}).keys == Words{"[1]"});
+  CHECK(imported(cassandra, {"K,V\na,1\n"}).keys == Words{"a"});
+  CHECK(imported(cassandra, {"a,x\\\\ty\n", "b,x\\\\ty\\\\n\n"}).says("all files alike"));
+  CHECK(imported(cassandra, {"a,x\n", "b,x\\\\ty\\\\n\n"}).keys == Words{"a", "b"});
+  CHECK(imported({"--source=mongodb"}, {"_id,a\nObjectId(5),x\n"}).keys == Words{"ObjectId(5)"});
+}
+
+TEST_CASE("a partial export gets a note") {
+  CHECK(imported({}, {R"({"results":[{"doc":{"_id":"a"}}],"pending":5})"}).says("5 more changes"));
+  CHECK(imported({}, {R"({"docs":[{"_id":"a"}],"bookmark":"g","execution_stats":{}})"})
+            .says("has a bookmark"));
+  const std::string table = " [json]\n---\n {\"id\": 1}\n\n";
+  CHECK(imported({"--key=id"}, {table + "(3 rows)\n"}).says("1 of the 3 rows"));
+  CHECK(imported({"--key=id"}, {table}).says("cut off"));
+  const Imported whole = imported({"--key=id"}, {table + "(1 rows)\n\nWarnings :\nRead 1\n"});
+  CHECK(whole.keys == Words{"1"});
+  CHECK_FALSE(whole.says("rows"));
+  CHECK(imported({"--source=mongodb"}, {"_id,a\n1,2"}).says("cut off"));
+  CHECK_FALSE(imported({"--source=mongodb"}, {"_id,a\n1,2\n"}).says("cut off"));
+}
+
+TEST_CASE("encoded values that are stored as they are get a note") {
+  CHECK(imported({"--header"}, {"_id,a\nObjectId(1),x\n"}).says("--source mongodb"));
+  CHECK(imported({}, {R"(a,C:\\\\dir)"}).says("--source cassandra"));
+  CHECK(imported({"--columns=k,v", "--key=k"}, {R"(a,C:\\dir)"}).says("--source cassandra"));
+  std::string late;
+  for (int i = 0; i < 300; ++i) {
+    late += R"({"_id":)" + std::to_string(i) + R"(,"pad":")" + std::string(4000, 'x') + "\"}\n";
+  }
+  CHECK(
+      imported({"--key=_id"}, {late + R"({"_id":"z","d":{"$date":1}})"}).says("--source mongodb"));
+}
+
+TEST_CASE("the refusal of an export names its real cause") {
+  CHECK_FALSE(imported({}, {"a,say \\\"hi\\\",x\nb,plain\n"}).says("as a title"));
+  CHECK_FALSE(imported({"--numeric-sort"}, {"a\t1e56\tx\na\t1\ty\n"}).says("as a title"));
+  CHECK(imported({"--key=id"}, {"Report\nid,n\na,1\n", "Report\nid,n\nb,1\n"})
+            .says("--skip-lines 1"));
+  CHECK(imported({"--key=id"}, {R"({"id":1,"v":1E+400})"}).says(R"(number "1E+400")"));
+  CHECK(imported({"--key=id"}, {R"({"id":1,"v":"\ud800"})"}).says("surrogate"));
+  CHECK(imported({}, {R"({"_id":1} {"_id":"1"})"}).says(R"(1 and "1")"));
+  CHECK(imported({"--source=mongodb"}, {R"({"_id":""})"}).says("its key is empty"));
+  CHECK(imported({"--list=Items", "--key=c"}, {R"({"Items":[{"c":{"S":"a"}}]})"})
+            .says("--source dynamodb"));
 }

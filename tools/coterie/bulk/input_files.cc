@@ -48,6 +48,9 @@ Result<InputFiles> InputFiles::open(const Arguments& arguments, ByteSource first
 Result<void> InputFiles::check_several(const Arguments& arguments, ByteSource first) {
   FileChoice choice = arguments.file;
   choice.skip = 0;
+  // Here --skip never counts lines, so the advice on a title must name --skip-lines.
+  choice.title_lines = choice.title_lines.value_or(0);
+  std::optional<Backslashes> escapes;
   std::vector<std::string> paths = arguments.more_files;
   paths.insert(paths.begin(), choice.path);
   std::optional<DumpSource> common;
@@ -71,6 +74,13 @@ Result<void> InputFiles::check_several(const Arguments& arguments, ByteSource fi
                       ", but an earlier file was read differently. To read all files alike, add "
                       "--source " +
                       name.word);
+    }
+    if (const auto guess = file->guessed_escapes();
+        guess && std::exchange(escapes, guess).value_or(*guess) != *guess) {
+      return fail(ErrorCode::invalid_argument,
+                  choice.path +
+                      " seems to use backslashes differently from an earlier file. To read "
+                      "all files alike, add --escapes quoted, once or twice");
     }
     // The later files of an export need not show its source.
     if (file->total() > 0 && file->problems().count == 0) choice.source = source;
@@ -102,7 +112,7 @@ void InputFiles::add(RecordFile file, const Arguments& arguments) {
   files_.push_back(std::move(file));
 }
 
-Result<void> InputFiles::check_keys(const Arguments& arguments) {
+void InputFiles::add_number_notes(const Arguments& arguments) {
   if (keys_.has_disordered_numbers()) {
     notes_.emplace_back(
         "the sort keys have numbers, but sort as texts, so 100 comes before 20. With "
@@ -113,21 +123,70 @@ Result<void> InputFiles::check_keys(const Arguments& arguments) {
     notes_.push_back("--numeric-sort finds no number in " + grouped(count) +
                      " of the sort keys; they stay as they are");
   }
-  const auto hash = keys_.repeated_hash();
-  if (!hash || arguments.overwrite) return {};
+  if (keys_.has_mixed_parts() && arguments.file.sorts_numbers) {
+    notes_.emplace_back(
+        "a part of the sort key is a number in only some records. --numeric-sort also pads texts "
+        "that look like numbers, such as the hash 12e3");
+  }
+}
+
+Result<std::optional<FileRecord>> InputFiles::next_with_hash(std::uint64_t hash) {
   auto record = next();
-  while (record && *record && KeySurvey::hash_of_key(**record) != *hash) record = next();
+  while (record && *record && KeySurvey::hash_of_key(**record) != hash) record = next();
+  return record;
+}
+
+Result<void> InputFiles::refuse_merged_keys(std::uint64_t hash) {
+  std::string which = "two sort keys";  // if --skip leaves out one of them
+  for (std::optional<Bytes> first;;) {
+    const auto record = next_with_hash(hash);
+    if (!record) return std::unexpected(record.error());
+    if (!*record) break;
+    const Bytes& unpadded = files_[current_].last_unpadded();
+    if (!first) first = unpadded;
+    if (*first == unpadded) continue;
+    which = "the sort keys " + excerpt(*first) + " and " + excerpt(unpadded) + " of the key " +
+            excerpt((*record)->key);
+    break;
+  }
+  return fail(ErrorCode::invalid_argument,
+              "--numeric-sort would merge " + which +
+                  ", so nothing was written. Change one of them, or leave out --numeric-sort");
+}
+
+Result<void> InputFiles::check_keys(const Arguments& arguments) {
+  add_number_notes(arguments);
+  const auto [count, hash, is_merged] = keys_.repetitions();
+  if (is_merged) return refuse_merged_keys(hash);
+  const bool refuses = std::ranges::any_of(files_, &RecordFile::needs_unique_keys) ||
+                       (files_.size() > 1 && arguments.file.has_columns());
+  if (count == 0 || (!refuses && !arguments.file.has_columns())) return {};
+  if (!refuses || arguments.overwrite) {
+    notes_.push_back(
+        "the key of an earlier record repeats in " + grouped(count) + " of the records. " +
+        (arguments.overwrite
+             ? "The last record of each key wins"
+             : "They become siblings, or only one stays if the bucket keeps no siblings") +
+        ". If a column is missing from the key, add it to --sort-key");
+    return {};
+  }
+  const auto record = next_with_hash(hash);
   if (!record) return std::unexpected(record.error());
   if (!*record) {
     // Only records that --skip leaves out have this key.
     return fail(ErrorCode::invalid_argument, "several records have the same key; add --overwrite");
   }
   const Bytes& sort_key = (*record)->sort_key;
+  const bool is_id = source() == DumpSource::mongodb && arguments.file.key.value_or("_id") == "_id";
+  const char* advice =
+      is_id
+          ? R"(Ids such as 1 and "1" give the same key. Change one, choose another field with --key)"
+          : "Name all columns of the primary key with --key and --sort-key";
   return fail(ErrorCode::invalid_argument,
               "several records have the key " + excerpt((*record)->key) +
                   (sort_key.empty() ? "" : " and the sort key " + excerpt(sort_key)) +
-                  ", so nothing was written. Name all columns of the primary key with --key and "
-                  "--sort-key, or add --overwrite to keep the last record of each key");
+                  ", so nothing was written. " + advice +
+                  ", or add --overwrite to keep the last record of each key");
 }
 
 Result<std::optional<FileRecord>> InputFiles::next() {

@@ -37,6 +37,9 @@ class InputFiles {
   Result<void> check_several(const Arguments& arguments, ByteSource first);
   void add(RecordFile file, const Arguments& arguments);
   Result<void> check_keys(const Arguments& arguments);
+  void add_number_notes(const Arguments& arguments);
+  Result<std::optional<FileRecord>> next_with_hash(std::uint64_t hash);
+  Result<void> refuse_merged_keys(std::uint64_t hash);
 
   std::vector<RecordFile> files_;
   std::size_t current_ = 0;

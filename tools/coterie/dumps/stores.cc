@@ -21,7 +21,8 @@ bool is_dynamodb_change(const JsonMembers& members) {
 bool is_member_of_wrapper(const JsonMember& member) {
   constexpr std::string_view names =
       " Items Count ScannedCount ConsumedCapacity LastEvaluatedKey NextToken ResponseMetadata rows "
-      "total_rows offset update_seq docs new_edits bookmark warning results last_seq pending ";
+      "total_rows offset update_seq docs new_edits bookmark warning results last_seq pending "
+      "execution_stats ";
   return names.contains(' ' + member.name + ' ');
 }
 
@@ -146,14 +147,17 @@ DumpForm dump_form_of(std::string_view head, DumpSource known) {
   if (head.starts_with("$ion_1_0")) {
     return {.advice = "This is Amazon Ion. Export the table with --export-format DYNAMODB_JSON"};
   }
-  if (head.contains("\nObjectId(") || head.contains(",ObjectId(")) {
-    return {.source = DumpSource::mongodb, .is_encoded = true};
+  const DumpSource encoder = encoder_of_csv(head);
+  if (encoder != DumpSource::mongodb && head.starts_with("_id,")) {
+    return {.source = DumpSource::mongodb};
   }
-  if (head.starts_with("_id,")) return {.source = DumpSource::mongodb};
-  if (head.contains(R"(\\\\)") || head.contains(R"(\\n)")) {
-    return {.source = DumpSource::cassandra, .is_encoded = true};
-  }
-  return {};
+  return {.source = encoder, .is_encoded = encoder != DumpSource::none};
+}
+
+DumpSource encoder_of_csv(std::string_view text) {
+  if (text.contains("\nObjectId(") || text.contains(",ObjectId(")) return DumpSource::mongodb;
+  const bool has_escapes = text.contains(R"(\\\\)") || text.contains(R"(\\n)");
+  return has_escapes ? DumpSource::cassandra : DumpSource::none;
 }
 
 Result<Document> document_of(DumpSource source, std::string_view object) {
@@ -171,6 +175,14 @@ std::string missing_pages(std::string_view wrapper, std::uint64_t records) {
   if (value_named(members, "LastEvaluatedKey").starts_with('{') ||
       value_named(members, "NextToken").starts_with('"')) {
     return "the scan goes on after this page, so the table may have more items";
+  }
+  if (const auto pending = whole_number(value_named(members, "pending")).value_or(0); pending > 0) {
+    return std::to_string(pending) + " more changes are pending after this page";
+  }
+  if (const auto bookmark = value_named(members, "bookmark");
+      bookmark.starts_with('"') && bookmark != R"("nil")") {
+    return "it has a bookmark, so more documents may follow. Without a limit, _find returns only "
+           "25";
   }
   const std::uint64_t total = whole_number(value_named(members, "total_rows")).value_or(0);
   if (total <= records) return {};

@@ -44,6 +44,9 @@ struct DumpForm {
 /// Recognizes an export by `head`, its beginning. `known` is the source that the user has named.
 [[nodiscard]] DumpForm dump_form_of(std::string_view head, DumpSource known);
 
+/// Returns the database whose encoded values are in a piece of CSV, or `none`.
+[[nodiscard]] DumpSource encoder_of_csv(std::string_view text);
+
 struct Document {
   std::string json{};  // plain JSON; empty if the object is no record
   std::string key{};   // empty if the export does not say which field is the key

@@ -90,6 +90,7 @@ Result<BackslashGuess> guess_backslashes(Text& text) {
     }
   }
   out.has_escaped_quotes = std::erase(after_odd, '"') > 0;
+  out.matters = has_four || !after_odd.empty() || !after_pair.empty();
   const bool is_of_dsbulk =
       std::filesystem::path(text.name()).filename().string().starts_with("output-0");
   if (is_of_dsbulk || !trimmed(after_odd, "nrtx").empty()) {

@@ -30,7 +30,8 @@ class BackslashRows final : public Rows {
 struct BackslashGuess {
   Backslashes backslashes = Backslashes::once;
   bool has_escaped_quotes = false;
-  std::string note{};  // not empty if another guess would give other values
+  bool matters = false;  // the text has backslashes that are not before quotation marks
+  std::string note{};    // not empty if another guess would give other values
 };
 
 /// Reads the rest of `text` to find out how it uses backslashes. Errors: those of Lines::next().

@@ -55,6 +55,16 @@ Result<FileRecord> typed_record_of(std::vector<Bytes>& fields) {
                     .type = *type};
 }
 
+/// Replaces ObjectId(...) of MongoDB with its 24 hexadecimal digits.
+void unwrap_object_id(Bytes& field) {
+  constexpr std::string_view prefix = "ObjectId(";
+  if (!field.starts_with(prefix) || !field.ends_with(')')) return;
+  Bytes id(trimmed(std::string_view(field).substr(prefix.size()), "\")"));
+  if (id.size() == 24 && id.find_first_not_of("0123456789abcdefABCDEF") == Bytes::npos) {
+    field = std::move(id);
+  }
+}
+
 Bytes key_in(const Row& row, const std::vector<std::size_t>& columns) {
   std::vector<Bytes> parts;
   for (const std::size_t column : columns) parts.push_back(row.fields[column]);
@@ -81,7 +91,11 @@ Result<Columns> Columns::choose(const FileChoice& choice, Format format, const R
       return wrong_columns("its first line has " + fields_of(out.names_.size()) +
                            ", but --columns names " + std::to_string(choice.column_names.size()));
     }
-    out.has_header_ = choice.has_header.value_or(out.names_ == choice.column_names);
+    const auto is_alike = [](const std::string& one, const std::string& other) {
+      return lower_case(one) == lower_case(other);
+    };
+    out.has_header_ =
+        choice.has_header.value_or(std::ranges::equal(out.names_, choice.column_names, is_alike));
     out.names_ = choice.column_names;
   }
   const bool is_described = choice.has_columns() || choice.source != DumpSource::none ||
@@ -264,12 +278,7 @@ Result<FileRecord> Columns::record(Row& row) const {
                          " fields, but the first line has " + std::to_string(names_.size()) +
                          quotes_help(row));
   }
-  for (Bytes& field : fields) {
-    constexpr std::string_view prefix = "ObjectId(";
-    if (has_object_ids_ && field.starts_with(prefix) && field.ends_with(')')) {
-      field = trimmed(std::string_view(field).substr(prefix.size()), "\")");
-    }
-  }
+  if (has_object_ids_) std::ranges::for_each(fields, unwrap_object_id);
   // The fields are copied and not moved, because one column may serve as key and as value.
   FileRecord record{.key = key_in(row, key_), .sort_key = key_in(row, sort_key_), .value = {}};
   if (value_) {

@@ -77,10 +77,14 @@ Result<CsvShape> find_shape(const std::string& name, std::string_view head, bool
   if (tables.size() == 1) return shape(tables.front());
   if (present.empty()) return shape(',');
   if (present.size() == 1) return shape(present.front());
+  std::string options;
+  for (const char separator : tables.empty() ? present : tables) {
+    options += options.empty() ? "--separator " : " or --separator ";
+    options += separator == '\t' ? std::string("tab") : std::string{'"', separator, '"'};
+  }
   return fail(ErrorCode::invalid_argument,
-              name +
-                  ": its fields may be separated in several ways; say which character it is, as "
-                  "in --separator \";\"");
+              name + ": its fields may be separated in several ways; say which character it is: " +
+                  options);
 }
 
 }  // namespace coterie::tool

@@ -131,9 +131,25 @@ class DocumentFields {
   const FileChoice& choice_;
 };
 
+/// Checks JSON, and keeps the reason if the library refuses a text that has the right syntax.
+struct JsonCheck : nlohmann::detail::json_sax_acceptor<Json> {
+  bool parse_error(std::size_t, const std::string& token, const Json::exception& error) {
+    constexpr int number_overflow = 406;
+    if (error.id == number_overflow) {
+      problem = "its number " + excerpt(token) + " is beyond 1.8e308; export it as a text";
+    } else if (std::string_view(error.what()).contains("invalid string: surrogate")) {
+      problem = R"(it has half of a surrogate pair (\ud800 to \udfff), which is no character)";
+    }
+    return false;
+  }
+
+  std::string problem = "it is not a JSON object";
+};
+
 Result<std::string> compact_object(std::string_view object) {
+  JsonCheck syntax;
   // The library takes a null byte for the end of the text.
-  if (object.contains('\0') || !Json::accept(object)) return no_record("it is not a JSON object");
+  if (object.contains('\0') || !Json::sax_parse(object, &syntax)) return no_record(syntax.problem);
   std::string compact = compact_json(object);
   if (!compact.starts_with('{')) return no_record("it is not a JSON object");
   return compact;
@@ -169,6 +185,11 @@ Result<DumpRecord> record_of_dump(std::string_view object, const FileChoice& cho
   if (document->json.empty()) return DumpRecord{.left_out = document->left_out};
   const DocumentFields fields(*document, *compact, choice);
   if (!choice.key && document->key.empty()) {
+    const bool has_id =
+        choice.source == DumpSource::mongodb || choice.source == DumpSource::couchdb;
+    if (has_id && value_named(members_of(document->json), "_id") == R"("")") {
+      return no_record("its key is empty");
+    }
     return no_record(
         "--key must name its partition key, and --sort-key its sort key if it has one" +
         fields.names());

@@ -30,6 +30,12 @@ std::vector<std::string_view> parts_of_key(std::string_view key) {
   return parts;
 }
 
+/// Returns true if padded_number() writes a negative number like this. It always begins with 9.
+bool is_padded_negative(std::string_view number) {
+  return number.starts_with("-9") && cut_at(number, '.').first.size() == padded_digits + 1 &&
+         number.find_first_of("eE") == std::string_view::npos;
+}
+
 /// `number` is a result of json_number(). Returns nullopt if it is too large.
 std::optional<std::string> padded_number(const std::string& number) {
   const bool is_negative = number.starts_with('-');
@@ -78,7 +84,8 @@ Result<Bytes> numeric_sort_key(std::string_view sort_key) {
   Bytes out;
   for (const std::string_view part : parts_of_key(sort_key)) {
     const auto number = json_number(part);
-    const auto padded = number ? padded_number(*number) : std::string(part);
+    const bool needs_padding = number && !is_padded_negative(part);
+    const auto padded = needs_padding ? padded_number(*number) : std::string(part);
     if (!padded) {
       return fail(ErrorCode::invalid_argument,
                   "the number " + excerpt(part) +
@@ -91,13 +98,20 @@ Result<Bytes> numeric_sort_key(std::string_view sort_key) {
   return out;
 }
 
-void KeySurvey::add(const FileRecord& record, bool finds_repetitions) {
-  if (finds_repetitions && hashes_.size() < keys_most) hashes_.push_back(hash_of_key(record));
+void KeySurvey::add(const FileRecord& record, std::string_view unpadded, bool finds_repetitions) {
+  if (finds_repetitions && hashes_.size() < keys_most) {
+    hashes_.emplace_back(hash_of_key(record), std::hash<std::string_view>()(unpadded));
+  }
   if (record.sort_key.empty()) return;
   const auto parts = parts_of_key(record.sort_key);
   bool has_number = false;
   for (std::size_t i = 0; i < parts.size(); ++i) {
-    if (!json_number(parts[i])) continue;
+    const std::uint64_t bit = i < 64 && !parts[i].empty() ? std::uint64_t{1} << i : 0;
+    if (!json_number(parts[i])) {
+      text_parts_ |= bit;
+      continue;
+    }
+    number_parts_ |= bit;
     has_number = true;
     const bool is_negative = parts[i].starts_with('-');
     const std::size_t digits = cut_at(parts[i], '.').first.size() - (is_negative ? 1 : 0);
@@ -112,6 +126,8 @@ void KeySurvey::add(KeySurvey other) {
   hashes_.insert(hashes_.end(), other.hashes_.begin(), other.hashes_.end());
   for (std::size_t i = 0; i < other.widths_.size(); ++i) add_width(i, other.widths_[i]);
   has_disordered_numbers_ |= other.has_disordered_numbers_;
+  number_parts_ |= other.number_parts_;
+  text_parts_ |= other.text_parts_;
   without_numbers_ += other.without_numbers_;
 }
 
@@ -122,10 +138,17 @@ void KeySurvey::add_width(std::size_t part, std::size_t digits) {
   widths_[part] = digits;
 }
 
-std::optional<std::uint64_t> KeySurvey::repeated_hash() {
+KeySurvey::Repetitions KeySurvey::repetitions() {
   std::ranges::sort(hashes_);
-  const auto found = std::ranges::adjacent_find(hashes_);
-  return found == hashes_.end() ? std::nullopt : std::optional(*found);
+  Repetitions out;
+  for (std::size_t i = 1; i < hashes_.size(); ++i) {
+    if (hashes_[i].first != hashes_[i - 1].first) continue;
+    ++out.count;
+    if (out.is_merged) continue;
+    out.hash = hashes_[i].first;
+    out.is_merged = hashes_[i].second != hashes_[i - 1].second;
+  }
+  return out;
 }
 
 std::uint64_t KeySurvey::hash_of_key(const FileRecord& record) {

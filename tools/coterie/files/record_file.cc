@@ -9,6 +9,7 @@
 #include "base/limits.h"
 #include "base/text/text.h"
 #include "base/utf8.h"
+#include "tools/coterie/dumps/typed_json.h"
 #include "tools/coterie/files/backslash_csv.h"
 #include "tools/coterie/files/columns.h"
 #include "tools/coterie/files/csv_rows.h"
@@ -29,6 +30,9 @@ constexpr std::uint64_t records_after_title = 100;
 // These many rows below the first show whether it is a title, and which columns have numbers.
 constexpr std::size_t rows_below_title = 10;
 constexpr std::size_t rows_with_numbers = 100;
+constexpr std::size_t rows_with_commas = 100;
+// The next chunk of a search repeats this many bytes, so that no mark of a type is cut in two.
+constexpr std::size_t mark_bytes_most = 16;
 
 /// Guesses the format from the file extension, ignoring a final ".gz".
 std::optional<Format> format_of(std::string path) {
@@ -109,6 +113,7 @@ std::string problem_of(const FileRecord& record) {
 void take(Result<FileRecord> record, RecordFile::Entry& entry) {
   if (record) {
     entry.record = std::move(*record);
+    entry.is_parsed = !entry.record.key.empty();
     entry.problem = entry.record.stored.empty() ? problem_of(entry.record) : "";
   } else {
     entry.problem = std::move(record.error().message);
@@ -177,12 +182,41 @@ class ObjectReader final : public RecordFile::Reader {
   std::uint64_t count_ = 0;
 };
 
-/// Returns true for the lines that cqlsh prints around the rows of SELECT JSON.
-bool is_cqlsh_frame(std::string_view line) {
-  line = trimmed(line, " -");
-  return line.empty() || line == "[json]" || line == "MORE" ||
-         (line.starts_with('(') && line.ends_with(" rows)"));
-}
+/// Follows the lines that cqlsh prints around the rows of SELECT JSON.
+class CqlshFrame {
+ public:
+  /// Returns false if the line should be a row.
+  bool take(std::string_view line) {
+    line = trimmed(line, " -");
+    if (line.starts_with('{')) {
+      ++rows_;
+      is_in_warnings_ = false;
+      has_footer_ = false;
+      return false;
+    }
+    if (line.starts_with('(') && line.ends_with(" rows)")) {
+      announced_ += whole_number(cut_at(line.substr(1), ' ').first).value_or(0);
+      has_footer_ = true;
+      return true;
+    }
+    is_in_warnings_ |= line == "Warnings :";
+    return is_in_warnings_ || line.empty() || line == "[json]" || line == "MORE";
+  }
+
+  /// Returns a warning if rows seem to be missing, or an empty string.
+  [[nodiscard]] std::string missing_rows() const {
+    if (!has_footer_) return "the last line of cqlsh, (N rows), is missing, so it may be cut off";
+    if (announced_ <= rows_) return {};
+    return "it has " + std::to_string(rows_) + " of the " + std::to_string(announced_) +
+           " rows that cqlsh has counted";
+  }
+
+ private:
+  std::uint64_t rows_ = 0;
+  std::uint64_t announced_ = 0;
+  bool has_footer_ = false;
+  bool is_in_warnings_ = false;
+};
 
 /// Reads one JSON object from each line, so that a broken object does not spoil the next ones.
 class JsonLineReader final : public RecordFile::Reader {
@@ -196,10 +230,11 @@ class JsonLineReader final : public RecordFile::Reader {
     for (;;) {
       const auto line = lines_.next();
       if (!line) return std::unexpected(line.error());
+      if (!*line && is_of_cqlsh_) remarks_->missing_pages = frame_.missing_rows();
       if (!*line) return false;
       const std::string_view text = bare_line((*line)->text);
       const std::size_t begin = text.find_first_not_of(" \t");
-      if (begin == std::string_view::npos || (is_of_cqlsh_ && is_cqlsh_frame(text))) continue;
+      if (begin == std::string_view::npos || (is_of_cqlsh_ && frame_.take(text))) continue;
       entry.line = (*line)->number;
       entry.problem = "it is not a JSON object";
       if (text[begin] != '{') return true;
@@ -214,16 +249,18 @@ class JsonLineReader final : public RecordFile::Reader {
   FileChoice choice_;
   std::shared_ptr<Remarks> remarks_;
   bool is_of_cqlsh_;
+  CqlshFrame frame_;
 };
 
 class NumericSortReader final : public RecordFile::Reader {
  public:
   explicit NumericSortReader(std::unique_ptr<Reader> records) : records_(std::move(records)) {}
   Result<bool> next(RecordFile::Entry& entry) override {
+    entry.unpadded.clear();
     auto got = records_->next(entry);
     if (!got || !*got || !entry.problem.empty() || !entry.record.stored.empty()) return got;
     auto sort_key = numeric_sort_key(entry.record.sort_key);
-    if (sort_key) entry.record.sort_key = std::move(*sort_key);
+    if (sort_key) entry.unpadded = std::exchange(entry.record.sort_key, std::move(*sort_key));
     entry.problem = sort_key ? problem_of(entry.record) : sort_key.error().message;
     return true;
   }
@@ -282,8 +319,8 @@ bool may_repeat_keys(const FileChoice& choice, const FileRecord& record) {
     return names && names->contains(',') && key.contains('#');
   };
   if (is_joined(choice.key, record.key) || is_joined(choice.sort_key, record.sort_key)) return true;
-  return choice.source != DumpSource::none || !choice.more_keys.empty() ||
-         !choice.more_sort_keys.empty() || (choice.sorts_numbers && choice.has_columns());
+  // The lines of `coterie export` repeat a key for each sibling.
+  return choice.source != DumpSource::none || (choice.has_dump_options() && choice.has_columns());
 }
 
 std::string first_lines(std::uint64_t count) {
@@ -316,13 +353,7 @@ Result<RecordFile> RecordFile::open(FileChoice choice, ByteSource source) {
     reading.notes.push_back(name + " is read as " + out.text_->encoding() +
                             "; --encoding names another encoding");
   }
-  for (const auto& [what, count] : reading.remarks->left_out) {
-    reading.notes.push_back(name + ": left out: " + std::string(what) + " (" +
-                            std::to_string(count) + ")");
-  }
-  if (!reading.remarks->missing_pages.empty()) {
-    reading.notes.push_back(name + ": " + reading.remarks->missing_pages);
-  }
+  out.add_remarks(reading);
   if (reading.good + reading.problems.count == 0) reading.notes.push_back(name + " has no records");
   auto reader = out.start(reading);
   if (!reader) return std::unexpected(reader.error());
@@ -340,6 +371,62 @@ Result<RecordFile> RecordFile::open(FileChoice choice, ByteSource source) {
                             std::to_string(out.last_line_) + "; --skip-lines counts lines");
   }
   return out;
+}
+
+void RecordFile::add_remarks(Reading& reading) {
+  const std::string& name = text_->name();
+  for (const auto& [what, count] : reading.remarks->left_out) {
+    reading.notes.push_back(name + ": left out: " + std::string(what) + " (" +
+                            std::to_string(count) + ")");
+  }
+  if (!reading.remarks->missing_pages.empty()) {
+    reading.notes.push_back(name + ": " + reading.remarks->missing_pages);
+  }
+  const bool is_dump = choice_.source != DumpSource::none || !choice_.column_names.empty() ||
+                       choice_.backslashes != Backslashes::plain;
+  if (is_dump && reading.format == Format::csv && ends_within_line()) {
+    reading.notes.push_back(name + ": its last line has no line end, so it may be cut off");
+  }
+}
+
+bool RecordFile::ends_within_line() {
+  text_->rewind(0);
+  char last = '\n';
+  for (auto piece = text_->read(); piece && !piece->empty(); piece = text_->read()) {
+    last = piece->back();
+  }
+  return last != '\n' && last != '\r';
+}
+
+/// Searches the whole file for values that a database has encoded, and returns that database.
+DumpSource RecordFile::find_encoder(Format format) {
+  if (format == Format::tsv) return DumpSource::none;
+  text_->rewind(choice_.title_lines.value_or(0));
+  std::string window;
+  for (auto piece = text_->read(); piece && !piece->empty(); piece = text_->read()) {
+    window.erase(0, window.size() - std::min(window.size(), mark_bytes_most));
+    window += *piece;
+    if (format == Format::json_lines) {
+      if (has_mongodb_types(window)) return DumpSource::mongodb;
+    } else if (const DumpSource source = encoder_of_csv(window); source != DumpSource::none) {
+      return source;
+    } else if (!choice_.column_names.empty() && window.contains(R"(\\)")) {
+      return DumpSource::cassandra;  // cqlsh writes no header
+    }
+  }
+  return DumpSource::none;
+}
+
+/// Returns true if commas cut the first rows of Cassandra's CSV into the same number of fields.
+bool RecordFile::fits_commas() {
+  text_->rewind(choice_.title_lines.value_or(0));
+  BackslashRows table(*text_, ',', Backslashes::quoted);
+  const std::vector<Row> rows = next_rows(table, rows_with_commas);
+  if (rows.empty()) return false;
+  const std::size_t width =
+      choice_.column_names.empty() ? rows.front().fields.size() : choice_.column_names.size();
+  return width > 1 &&
+         std::ranges::all_of(rows, [width](const Row& row) { return row.fields.size() == width; });
 }
 
 void RecordFile::suspend() {
@@ -361,9 +448,11 @@ Result<void> RecordFile::resume() {
 }
 
 DumpForm RecordFile::find_dump_form(DumpSource known) {
-  if (!choice_.list.empty()) return {};
   text_->rewind(choice_.title_lines.value_or(0));
-  return dump_form_of(text_->read().value_or(""), known);
+  DumpForm form = dump_form_of(text_->read().value_or(""), known);
+  if (choice_.list.empty()) return form;
+  if (choice_.source != DumpSource::none || form.source != DumpSource::dynamodb) return {};
+  return {.advice = "If DynamoDB has written it, add --source dynamodb"};
 }
 
 /// Reads the file as the export of another database only if the user says so, or if it cannot be
@@ -377,8 +466,10 @@ RecordFile::Reading RecordFile::recognize() {
   Reading usual = may_be_usual ? choose_reading() : Reading{.refusal = Error{}};
   const bool is_usable = !usual.refusal && usual.good > 0 && choice_.skips_bad_lines;
   if (usual.is_flawless() || is_usable) {
-    if (!form.is_encoded || !choice_.has_columns()) return usual;
-    const DumpSourceName& name = name_of_source(form.source);
+    if (!choice_.has_columns() && usual.format != Format::csv) return usual;
+    const DumpSource encoder = form.is_encoded ? form.source : find_encoder(usual.format);
+    if (encoder == DumpSource::none) return usual;
+    const DumpSourceName& name = name_of_source(encoder);
     usual.notes.push_back(text_->name() + " looks like an export of " + name.product +
                           ", but is read as it is. --source " + name.word + " decodes its values");
     return usual;
@@ -408,6 +499,7 @@ RecordFile::Reading RecordFile::recognize() {
       std::string("If ") + name.product + " has written it, add --source " + name.word;
   if (usual.refusal) usual.refusal->message += ". " + advice;
   usual.problems.first.push_back(advice);
+  usual.rules_out_title = true;
   return usual;
 }
 
@@ -418,7 +510,10 @@ RecordFile::Reading RecordFile::read_dump(DumpSource source) {
   is_cqlsh_table_ = form.is_cqlsh_table;
   text_->rewind(choice_.title_lines.value_or(0));
   const std::string_view head = trimmed(text_->read().value_or(""), " \t\r\n");
-  const bool is_json = head.starts_with('{') || head.starts_with('[');
+  // A row of CSV may begin with a list or a set.
+  const bool is_json = choice_.column_names.empty()
+                           ? head.starts_with('{') || head.starts_with('[')
+                           : head.starts_with("{\"") || head.starts_with("[{") || is_cqlsh_table_;
   if (!choice_.format && choice_.separator == '\0') {
     choice_.format = is_json ? Format::json_lines : format_of(choice_.path).value_or(Format::csv);
   }
@@ -426,8 +521,8 @@ RecordFile::Reading RecordFile::read_dump(DumpSource source) {
   if (source == DumpSource::cassandra && choice_.format.value_or(Format::csv) == Format::csv) {
     // Quotation marks with backslashes would confuse the search for the separator.
     const std::string_view line = first_line(head);
-    if (choice_.separator == '\0' && line.contains(',') &&
-        line.find_first_of(";|\t") > line.find(',')) {
+    const bool is_comma_first = line.contains(',') && line.find_first_of(";|\t") > line.find(',');
+    if (choice_.separator == '\0' && (is_comma_first || fits_commas())) {
       choice_.separator = ',';
     }
     if (choice_.backslashes == Backslashes::plain && choice_.has_escapes != false) {
@@ -437,6 +532,7 @@ RecordFile::Reading RecordFile::read_dump(DumpSource source) {
     }
   }
   Reading reading = choose_reading();
+  if (guess.matters) reading.guessed_escapes = guess.backslashes;
   if (!guess.note.empty()) reading.notes.push_back(text_->name() + ": " + guess.note);
   return reading;
 }
@@ -498,6 +594,7 @@ bool RecordFile::may_read_literally(const Reading& usual) const {
 
 /// Suggests --skip if the first lines seem to be a title. Otherwise returns an empty string.
 std::string RecordFile::title_advice(const Reading& failed) {
+  if (failed.rules_out_title) return {};
   const bool begins_well = begins_well_after(failed.title_lines, 1);
   for (std::uint64_t more = 1; more <= title_lines_most; ++more) {
     // A title may look like a record, but the rows below it then have another number of fields.
@@ -584,9 +681,14 @@ Result<void> RecordFile::check(Reading& reading) {
     const auto got = (*reader)->next(entry);
     if (!got) return std::unexpected(got.error());
     if (!*got) return {};
+    if (reading.good + reading.problems.count == 0) {
+      reading.rules_out_title = entry.is_parsed && !entry.problem.empty();
+    }
     if (entry.problem.empty()) {
       ++reading.good;
-      reading.keys.add(entry.record, may_repeat_keys(choice_, entry.record));
+      reading.needs_unique_keys |= may_repeat_keys(choice_, entry.record);
+      reading.keys.add(entry.record, entry.unpadded,
+                       choice_.has_columns() || choice_.has_dump_options());
       reading.has_plain_keys = reading.has_plain_keys || entry.record.sort_key.empty();
       reading.has_typed_values |= entry.record.type != client::ValueType::text;
     } else if (++reading.problems.count <= problems_shown) {
@@ -682,6 +784,7 @@ Result<std::optional<FileRecord>> RecordFile::next() {
     const auto got = reader_->next(entry);
     if (got && !*got) return std::nullopt;
     last_line_ = entry.line;
+    last_unpadded_ = entry.unpadded;
     if (got && entry.problem.empty()) return std::move(entry.record);
     if (got && bad_left_ > 0) continue;
     return fail(ErrorCode::io, text_->name() + " has changed while the command read it: " +

@@ -53,6 +53,14 @@ class RecordFile {
   [[nodiscard]] DumpSource source() const { return choice_.source; }
   /// Moves out what the check has learned about the keys.
   [[nodiscard]] KeySurvey take_keys() { return std::move(reading_.keys); }
+  /// Returns true if records with the same key show a mistake, and are not meant as siblings.
+  [[nodiscard]] bool needs_unique_keys() const { return reading_.needs_unique_keys; }
+  /// Returns the sort key of the last record as it was before --numeric-sort.
+  [[nodiscard]] const Bytes& last_unpadded() const { return last_unpadded_; }
+  /// Returns the guessed escapes of a CSV file, if its values depend on the guess.
+  [[nodiscard]] std::optional<Backslashes> guessed_escapes() const {
+    return reading_.guessed_escapes;
+  }
   /// Returns advice on options for new imports, which a comparison does not need.
   [[nodiscard]] const std::string& import_advice() const { return reading_.import_advice; }
   [[nodiscard]] const Problems& problems() const { return reading_.problems; }
@@ -73,7 +81,9 @@ class RecordFile {
   struct Entry {
     FileRecord record;
     std::uint64_t line = 0;
-    std::string problem;  // why the entry cannot be used; empty if `record` is valid
+    std::string problem;     // why the entry cannot be used; empty if `record` is valid
+    bool is_parsed = false;  // the line has a key and a value, even if they are refused
+    Bytes unpadded;          // the sort key before --numeric-sort
   };
   /// The interface of a parser for one file format.
   class Reader {
@@ -97,6 +107,10 @@ class RecordFile {
     bool has_header = false;
     bool has_plain_keys = false;
     bool has_typed_values = false;
+    bool needs_unique_keys = false;
+    /// If true, a title cannot be the reason why the file is refused.
+    bool rules_out_title = false;
+    std::optional<Backslashes> guessed_escapes{};
     std::shared_ptr<CollectionIds> collections = std::make_shared<CollectionIds>();
     std::shared_ptr<Remarks> remarks = std::make_shared<Remarks>();
     KeySurvey keys{};
@@ -113,6 +127,10 @@ class RecordFile {
   Reading recognize();
   Reading read_dump(DumpSource source);
   DumpForm find_dump_form(DumpSource known);
+  DumpSource find_encoder(Format format);
+  bool ends_within_line();
+  bool fits_commas();
+  void add_remarks(Reading& reading);
   Reading choose_reading();
   Reading read_after(std::uint64_t title_lines);
   [[nodiscard]] bool may_read_literally(const Reading& usual) const;
@@ -132,6 +150,7 @@ class RecordFile {
   std::unique_ptr<Text> text_;
   Reading reading_;
   std::unique_ptr<Reader> reader_;
+  Bytes last_unpadded_;
   std::uint64_t skipped_ = 0;
   std::uint64_t last_line_ = 0;  // the line of the record that next() has returned last
   std::uint64_t bad_left_ = 0;   // the known bad records that next() has not passed yet
