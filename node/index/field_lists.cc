@@ -84,7 +84,8 @@ bool ListChoice::enter(BytesView term, std::size_t records) {
 
 bool ListChoice::give_up(std::size_t more_gets) {
   const auto dearer = std::ranges::find_if(groups_, [more_gets](const Group& each) {
-    // Instead of a refusal, even a group is tried that seems too large.
+    // The query would be refused otherwise. So try to sort the group, unless it has proved too
+    // large.
     if (more_gets > limits::query_sorted_records) return each.records != SIZE_MAX;
     return each.records <= limits::query_sorted_records &&
            each.vain_gets + more_gets > each.records;

@@ -46,7 +46,8 @@ class ListChoice {
   /// Leaves the groups that lie outside `ranges`. A *vain* get has found no result, for example
   /// because a list has named a map of another group.
   void end_round(const std::vector<Interval>& ranges, std::size_t vain_gets);
-  /// Leaves a group if sorting it is cheaper than its vain gets and `more_gets`. Returns true then.
+  /// Leaves a group if sorting it is cheaper than its vain gets and `more_gets`, or if `more_gets`
+  /// are too many to sort. Returns true then.
   bool give_up(std::size_t more_gets);
   /// Returns true if a query that need not sort would probably be cheaper in the first list.
   [[nodiscard]] bool is_wasteful(std::size_t matches) const;

@@ -23,7 +23,8 @@ bool has_long_list(const Store& store, const KeptIndex& index, BytesView key) {
   return record && record->value;
 }
 
-constexpr unsigned urgent_build_steps = 64;
+/// A failed step counts as so many, because the disk may be full, and a drop may help.
+constexpr std::uint64_t steps_of_failure = 1000;
 
 bool reads_records(Phase phase) {
   return phase == Phase::building || phase == Phase::rewriting;
@@ -35,18 +36,16 @@ Section section_of(BytesView key) {
 
 }  // namespace
 
-/// Drops go before builds, which may need their space. But the first steps of a build go first,
-/// so that the indexes of an emptied bucket answer at once. Scrubs go last.
+/// Builds and drops take turns: a build may need the space of a dropped index, but the indexes of
+/// an emptied bucket should answer soon. Scrubs go last.
 KeptIndex* IndexSteps::next_index() const {
-  const auto urgency = [](const KeptIndex& index) {
-    if (index.is_built()) return 0;
-    if (index.progress.is_dropped) return 2;
-    return index.steps < urgent_build_steps ? 3 : 1;
+  const auto place = [](const KeptIndex& index) {
+    return index.is_built() ? UINT64_MAX : index.steps;
   };
   KeptIndex* next = nullptr;
   for (auto& [id, index] : parts_.indexes.kept()) {
     if (index.progress.phase == Phase::ready) continue;
-    if (next == nullptr || urgency(index) > urgency(*next)) next = &index;
+    if (next == nullptr || place(index) < place(*next)) next = &index;
   }
   return next;
 }
@@ -203,8 +202,7 @@ Result<void> IndexSteps::step() {
   if (index == nullptr) return {};
   KeptIndex next = *index;
   ++next.steps;
-  // If this step fails, the disk may be full, and drops must go first.
-  index->steps = urgent_build_steps;
+  index->steps += steps_of_failure;  // `next` replaces this after a success
   auto batch = read_batch(*index);
   if (!batch) return std::unexpected(batch.error());
   const Phase phase = next.progress.phase;

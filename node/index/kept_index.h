@@ -20,7 +20,7 @@ struct KeptIndex {
   const Bucket* bucket = nullptr;
   const Index* definition = nullptr;
   Bytes secret = {};        ///< empty unless the terms are hashed
-  std::uint64_t steps = 0;  ///< of IndexSteps, since the shard has started
+  std::uint64_t steps = 0;  ///< how many the present build or drop has had
   bool is_unsaved = false;
   std::int64_t unsaved_bytes = 0;  ///< the change of Counts::bytes since the progress was stored
 

@@ -211,7 +211,7 @@ Error Query::too_many_to_sort() const {
   std::string why = "the query would have to sort more than " +
                     std::to_string(limits::query_sorted_records) + " records. ";
   if (conditions_.lists() > 0) {
-    why += "So many records of the bucket have a field that begins with the same " +
+    why += "In one field, these records of the bucket begin with the same " +
            std::to_string(listed_value_bytes) + " bytes. Index shorter values";
   } else if (!conditions_.lacks_later_fields()) {
     why += "Their fields begin with the same " + std::to_string(limits::index_entry_term_bytes) +

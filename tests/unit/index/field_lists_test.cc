@@ -102,6 +102,17 @@ TEST_CASE("a small group is sorted if other groups have too many values with the
   CHECK(maps.page({.equal = {text_value("other"), text_value(start + "777")}}, "777").count == 1);
 }
 
+TEST_CASE("a group that only seems too large is sorted before the query is refused") {
+  const std::size_t too_many = limits::query_sorted_records + 1;
+  ListChoice lists(2);
+  REQUIRE(lists.enter(encode_text("open"), too_many));
+  CHECK(!lists.give_up(limits::query_sorted_records));
+  CHECK(lists.give_up(too_many));
+  CHECK(!lists.enter(encode_text("open"), too_many));
+  REQUIRE(lists.enter(encode_text("open"), SIZE_MAX));
+  CHECK(!lists.give_up(too_many));
+}
+
 TEST_CASE("first fields that just fill an entry are counted once") {
   for (std::size_t less = 2; less <= 4; ++less) {
     Tickets maps(0, true, {});
