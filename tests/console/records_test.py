@@ -121,6 +121,8 @@ class Records(InChromium):
         self.user("submits", "#search", {"Partition key": "orders", "From": "08", "Below": "11",
                                          "Descending": True}, "Show")
         self.user("seesExactly", "#found td:nth-child(2)", "10", "09", "08")
+        self.user("submits", "#search", {"From": "11", "Below": "08"}, "Show")
+        self.user("sees", "#found .warning", "swap them")
         self.user("submits", "#search", {"Find by": "by_customer", "Partition key": "",
                                          "customer =": "ann", "From": "5", "Below": ""}, "Show")
         self.user("seesExactly", "#found td:nth-child(2)", "40", "20")

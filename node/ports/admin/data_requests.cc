@@ -121,6 +121,14 @@ Json bucket_entry(const Bucket& bucket, const RingView& view) {
   return out;
 }
 
+/// Adds the port's warning to a page of records, as the member "warning".
+Result<InnerAnswer> with_warning(Result<InnerAnswer> page) {
+  if (page && page->status == 200 && !page->warning.empty()) {
+    page->body.insert(1, "\"warning\":" + Json(page->warning).dump() + ',');
+  }
+  return page;
+}
+
 /// One request of a user who has logged in, or who needs no log-in.
 struct Call {
   const InnerPort& port;
@@ -134,7 +142,8 @@ struct Call {
     if (action == "list") return list();
     if (action == "get") return get();
     if (action == "find") {
-      return send({.target = "/indexes/" + percent_encoded(asked.index) + '?' + asked.query});
+      return with_warning(
+          send({.target = "/indexes/" + percent_encoded(asked.index) + '?' + asked.query}));
     }
     if (action == "redis") {
       const auto read = [this](const std::string& query) { return range(query); };
@@ -173,7 +182,9 @@ struct Call {
 
   [[nodiscard]] Result<InnerAnswer> list() const {
     auto page = range(asked.query);
-    if (page && page->status == 200 && !layouts().empty()) page->body = with_redis_keys(page->body);
+    // In a Redis database, the port would only warn that it does not serve the keys.
+    if (layouts().empty()) return with_warning(std::move(page));
+    if (page && page->status == 200) page->body = with_redis_keys(page->body);
     return page;
   }
 

@@ -88,18 +88,19 @@ Bytes inner_request_bytes(const InnerRequest& request) {
 /// Reads an answer of the node's own server. Returns nullopt if there is none.
 std::optional<InnerAnswer> inner_answer_in(BytesView bytes) {
   constexpr BytesView head_end = "\r\n\r\n";
-  constexpr BytesView context_start = "\r\nCoterie-Context: ";
   const std::size_t head_bytes = bytes.find(head_end);
   if (head_bytes == BytesView::npos) return std::nullopt;
   const BytesView head = bytes.substr(0, head_bytes);
   const auto status = whole_number<int>(cut_at(head, ' ').second.substr(0, 3));
-  InnerAnswer out{.status = status.value_or(500),
-                  .context = {},
-                  .body = Bytes(bytes.substr(head_bytes + head_end.size()))};
-  if (const std::size_t at = head.find(context_start); at != BytesView::npos) {
-    out.context = cut_at(head.substr(at + context_start.size()), '\r').first;
-  }
-  return out;
+  const auto header = [head](BytesView start) {
+    const std::size_t at = head.find(start);
+    return at == BytesView::npos ? Bytes()
+                                 : Bytes(cut_at(head.substr(at + start.size()), '\r').first);
+  };
+  return InnerAnswer{.status = status.value_or(500),
+                     .context = header("\r\nCoterie-Context: "),
+                     .body = Bytes(bytes.substr(head_bytes + head_end.size())),
+                     .warning = header("\r\nCoterie-Warning: ")};
 }
 
 }  // namespace

@@ -21,6 +21,7 @@ struct InnerAnswer {
   int status = 0;
   std::string context;  ///< the header Coterie-Context
   std::string body;
+  std::string warning = {};  ///< the header Coterie-Warning
 };
 
 /// A server of the HTTP port that has no address. The admin port hands it requests in memory, so

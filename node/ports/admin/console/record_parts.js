@@ -72,15 +72,17 @@ export function editor(label, data = new Uint8Array()) {
   };
 }
 
-/** Makes a table that grows by pages. `read(cursor)` returns {records, cursor}. */
+/** Makes a table that grows by pages. `read(cursor)` returns {records, cursor, warning}. */
 export function pagedTable({columns, rowOf, read, none, first}) {
   const [list, end] = [el("div", {}), el("div", {class: "buttons"})];
   const rows = [];
   let cursor = null;
+  let warning = "";
   let isReading = false;
   const add = page => {
     for (const record of page.records) rows.push(rowOf(record, rows.length));
     cursor = page.cursor;
+    warning = page.warning;
   };
   const show = error => {
     if (rows.length > 0) {
@@ -90,7 +92,8 @@ export function pagedTable({columns, rowOf, read, none, first}) {
       if (body) body.append(...fresh.querySelector("tbody").children);
       else list.replaceChildren(fresh);
     } else {
-      fill(list, !error && empty(cursor ? "Nothing found so far." : none));
+      fill(list, !error && empty(cursor ? "Nothing found so far." : none),
+        warning && el("p", {class: "warning"}, sentence(warning)));
     }
     fill(end, (cursor || error) && button(error ? "Try again" : "Show more", more),
       error && failure(error));
