@@ -23,8 +23,9 @@ bool has_long_list(const Store& store, const KeptIndex& index, BytesView key) {
   return record && record->value;
 }
 
-/// A failed step counts as so many, because the disk may be full, and a drop may help.
-constexpr std::uint64_t steps_of_failure = 1000;
+/// After a failed step, the other indexes get so many turns. The disk may be full, and a drop may
+/// help.
+constexpr std::uint64_t turns_after_failure = 1000;
 
 bool reads_records(Phase phase) {
   return phase == Phase::building || phase == Phase::rewriting;
@@ -40,7 +41,7 @@ Section section_of(BytesView key) {
 /// an emptied bucket should answer soon. Scrubs go last.
 KeptIndex* IndexSteps::next_index() const {
   const auto place = [](const KeptIndex& index) {
-    return index.is_built() ? UINT64_MAX : index.steps;
+    return index.is_built() ? UINT64_MAX : index.turn;
   };
   KeptIndex* next = nullptr;
   for (auto& [id, index] : parts_.indexes.kept()) {
@@ -201,8 +202,8 @@ Result<void> IndexSteps::step() {
   KeptIndex* index = next_index();
   if (index == nullptr) return {};
   KeptIndex next = *index;
-  ++next.steps;
-  index->steps += steps_of_failure;  // `next` replaces this after a success
+  next.turn = ++turns_;
+  index->turn = turns_ + turns_after_failure;  // `next` replaces this after a success
   auto batch = read_batch(*index);
   if (!batch) return std::unexpected(batch.error());
   const Phase phase = next.progress.phase;

@@ -54,6 +54,7 @@ class IndexSteps {
 
   Parts parts_;
   std::uint32_t partitions_ = 1;
+  std::uint64_t turns_ = 0;
   std::size_t bytes_read_ = 0;  // in the current step
 };
 

@@ -162,7 +162,6 @@ void KeptIndex::begin_erasing() {
   progress.phase = Phase::erasing;
   progress.next_key.clear();
   progress.counts = progress.passed = {};
-  steps = 0;
   progress.examples.clear();
   is_unsaved = true;
 }

@@ -19,8 +19,8 @@ struct KeptIndex {
   /// These two point into the epoch. They are null if the index is dropped.
   const Bucket* bucket = nullptr;
   const Index* definition = nullptr;
-  Bytes secret = {};        ///< empty unless the terms are hashed
-  std::uint64_t steps = 0;  ///< how many the present build or drop has had
+  Bytes secret = {};       ///< empty unless the terms are hashed
+  std::uint64_t turn = 0;  ///< the index with the lowest number gets the next step
   bool is_unsaved = false;
   std::int64_t unsaved_bytes = 0;  ///< the change of Counts::bytes since the progress was stored
 

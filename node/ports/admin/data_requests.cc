@@ -182,7 +182,7 @@ struct Call {
 
   [[nodiscard]] Result<InnerAnswer> list() const {
     auto page = range(asked.query);
-    // In a Redis database, the port would only warn that it does not serve the keys.
+    // In a Redis database, the warning says that the port serves no keys, but the console does.
     if (layouts().empty()) return with_warning(std::move(page));
     if (page && page->status == 200) page->body = with_redis_keys(page->body);
     return page;

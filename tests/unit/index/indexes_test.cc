@@ -149,14 +149,19 @@ TEST_CASE("a dropped index leaves nothing behind, also after a restart") {
   CHECK(store.copy.contents(Space::meta).empty());
 }
 
-TEST_CASE("a small index is built before the entries of a dropped one are erased") {
+TEST_CASE("a drop and a later build take turns") {
   Shop store;
   Bytes numbers = "[0";
   for (int i = 1; i < 1000; ++i) numbers.append(",").append(std::to_string(i));
   for (int i = 0; i < 16; ++i) store.put(std::to_string(i), {numbers + ']'});
-  store.copy.learn(with_index(without_index(store.copy.epoch()), {"a"}));
-  while (store.copy.indexes().status().back().state != Status::State::ready) store.copy.step();
-  CHECK(store.copy.contents(Space::hints).size() > 10'000);
+  store.copy.learn(without_index(store.copy.epoch()));
+  for (int i = 0; i < 4; ++i) store.copy.step();
+  const std::size_t entries = store.copy.contents(Space::hints).size();
+  store.copy.learn(with_index(store.copy.epoch(), {"a"}));
+  // The build has two steps, because it first erases what an earlier attempt may have left.
+  for (int i = 0; i < 3; ++i) store.copy.step();
+  CHECK(store.copy.indexes().status().back().state == Status::State::ready);
+  CHECK(store.copy.contents(Space::hints).size() == entries - limits::batch_writes);
   store.copy.finish();
   CHECK(store.copy.contents(Space::hints).empty());
 }
