@@ -109,7 +109,7 @@ class Completions(unittest.TestCase):
                   "coterie-bench p": "probe plot",
                   "coterie import --progress n": "none",
                   "coterie get --seed g": "",
-                  "cluster-admin bucket ": "list create set delete fence",
+                  "cluster-admin bucket ": "list create set empty delete fence",
                   "cluster-admin handoff p": "pause",
                   "cluster-admin ring --partition ": "",
                   "coterie-node --config " + config: config + "toml",
