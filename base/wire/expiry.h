@@ -32,20 +32,10 @@ namespace coterie::wire {
                   "000");
 }
 
-/// Also refuses a time to live in place of an expiry, which would erase the value. Numbers up to
-/// 1000 pass, because programs use them for "in the past". Errors: invalid_argument.
-[[nodiscard]] inline Result<void> check_expiry(std::uint64_t expires_ms) {
-  if (expires_ms <= 1000 || expires_ms >= 1'000'000'000) return check_expiry_unit(expires_ms);
-  return fail(ErrorCode::invalid_argument,
-              "the expiry " + std::to_string(expires_ms) +
-                  " looks like a duration, but it must be milliseconds since 1970; add the present "
-                  "time, or give a time to live instead. To expire the value at once, write 1");
-}
-
-/// Returns a warning for an expiry that passes check_expiry() but seems to have a wrong unit, or an
-/// empty text.
+/// Returns a warning if an expiry seems to have a wrong unit, or else an empty text. It covers the
+/// numbers that check_expiry_unit() accepts.
 [[nodiscard]] inline std::string expiry_warning(std::uint64_t expires_ms) {
-  if (expires_ms > 1 && expires_ms <= 1000) {
+  if (expires_ms > 1 && expires_ms < 1'000'000'000) {
     return "the expiry counts milliseconds since 1970, so the value has expired at once; for a "
            "duration, give a time to live instead";
   }

@@ -80,7 +80,7 @@ Result<void> validate_change(const WriteCall& call) {
   }
   for (const merging::Operation& operation : change->operations) {
     if (operation.verb != merging::Verb::expire_at) continue;
-    if (auto fine = wire::check_expiry(static_cast<std::uint64_t>(operation.number)); !fine)
+    if (auto fine = wire::check_expiry_unit(static_cast<std::uint64_t>(operation.number)); !fine)
       return fine;
   }
   if (call.options.replaces_in_doubt && !merging::is_repeatable(*change)) {
@@ -109,7 +109,7 @@ Result<void> validate(const WriteCall& call) {
     return fail(ErrorCode::invalid_argument, "a delete must have no value");
   }
   if (auto fine = validate(call.options.r); !fine) return fine;
-  if (auto fine = wire::check_expiry(write.expires_ms); !fine) return fine;
+  if (auto fine = wire::check_expiry_unit(write.expires_ms); !fine) return fine;
   if (auto fine = validate(write.key); !fine || !write.is_change) return fine;
   return validate_change(call);
 }

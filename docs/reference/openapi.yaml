@@ -122,7 +122,7 @@ paths:
         - {name: ttl_ms, in: query, schema: {$ref: "#/components/schemas/TimeToLive"}}
         - name: Coterie-Expires-Ms
           in: header
-          description: The value expires at this time, in milliseconds since 1970. It counts instead of `ttl_ms`. A number above 1000 and below 10^11 is refused, because it can only be meant as a duration or in seconds.
+          description: The value expires at this time, in milliseconds since 1970. It counts instead of `ttl_ms`. A number from 10^9 to 10^11 is refused, because it can only be meant in seconds.
           schema: {type: integer, format: int64, minimum: 1}
       requestBody:
         content:

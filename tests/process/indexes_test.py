@@ -251,8 +251,8 @@ class Indexes(unittest.TestCase):
         self.assertIn("subtract", warning("PUT", f"/keys/x?ttl_ms={now_ms}"))
         self.assertIn("divide",
                       warning("PUT", "/keys/x", headers={"Coterie-Expires-Ms": f"{now_ms}000"}))
-        answer = port.put("/keys/a", headers={"Coterie-Expires-Ms": "3600000"})
-        self.assertIn("looks like a duration", answer.json()["error"]["message"])
+        self.assertIn("for a duration",
+                      warning("PUT", "/keys/y", headers={"Coterie-Expires-Ms": "3600000"}))
 
         for words, expected, text in (
                 ("export a --from z --to b", 0, "swap"),
@@ -262,7 +262,7 @@ class Indexes(unittest.TestCase):
                 ("export a --limit 010", 0, "means 8"),
                 ("export a --limit 1,000", 2, "only digits"),
                 ("add x 99999999999999999999", 2, "64 bits"),
-                ("put a b --if-revision=", 2, "give a revision"),
+                ("put z b --if-revision=", 0, "without a condition"),
                 ("get a --deadline 5000", 0, "; write 5000ms"),
                 (f"put x y --time-to-live {now_ms}ms", 0, "subtract")):
             code, _, errors = run([COTERIE, *words.split(), "-b", "orders", "--seed",

@@ -1,6 +1,7 @@
 #include "tools/coterie/coordination.h"
 
 #include <chrono>
+#include <cstdio>
 
 #include <CLI/CLI.hpp>
 
@@ -19,9 +20,10 @@ void add_conditions(CLI::App& put, Coordination& out) {
                  "write only if the key still has this revision, which coterie get --json prints; "
                  "0 means no value. The bucket must be linearizable")
       ->excludes(absent)
-      // CLI11 takes an empty text for no option, so an unset variable would remove the condition.
+      // CLI11 takes an empty text for no option, so an unset variable removes the condition.
       ->check([](const std::string& text) {
-        return text.empty() ? "is empty; give a revision, or 0 for a key without a value" : "";
+        if (text.empty()) std::fputs("warning: the value is written without a condition\n", stderr);
+        return std::string();
       });
 }
 

@@ -72,15 +72,16 @@ TEST_CASE("the bounds of a query are blamed only if no type of field orders them
   CHECK(why_not_in("2027-01-31T10:00:00Z", "2027-01-31", {}, true).empty());
 }
 
-TEST_CASE("an expiry in a wrong unit is refused if it would erase the value") {
+TEST_CASE("an expiry in seconds is refused, and other wrong units get a warning") {
   constexpr std::uint64_t seconds = 1'801'436'400;
-  CHECK(wire::check_expiry(seconds).error().message.contains("seconds, but"));
-  CHECK(wire::check_expiry(3600).error().message.contains("duration"));
+  CHECK(wire::check_expiry_unit(seconds).error().message.contains("seconds, but"));
+  CHECK(wire::check_expiry_unit(3600));  // programs use such times to expire a value at once
+  CHECK(wire::expiry_warning(3600).contains("duration"));
   CHECK(wire::expiry_warning(60).contains("duration"));
   CHECK(wire::expiry_warning(seconds * 1'000'000).ends_with(" 1000"));
   CHECK(wire::expiry_warning(seconds * 1'000'000'000).ends_with(" 1000000"));
   for (const std::uint64_t fine : {std::uint64_t{1}, seconds * 1000, std::uint64_t{INT64_MAX}}) {
-    CHECK(wire::check_expiry(fine));
+    CHECK(wire::check_expiry_unit(fine));
     CHECK(wire::expiry_warning(fine).empty());
   }
 }

@@ -97,7 +97,7 @@ Bytes read_change(Fields& parent, bool has_context) {
     if (!row.text.empty()) out.text = kept.emplace_back(fields.bytes(row.text));
     if (!row.number.empty()) out.number = fields.number(row.number, row.least, row.most);
     if (out.verb != merging::Verb::expire_at) return out;
-    if (const auto fine = wire::check_expiry(static_cast<std::uint64_t>(out.number)); !fine) {
+    if (const auto fine = wire::check_expiry_unit(static_cast<std::uint64_t>(out.number)); !fine) {
       fields.complain(row.number, "is wrong: " + fine.error().message);
     }
     return out;
@@ -266,7 +266,7 @@ Result<void> read_write_headers(const http::Request& request, RecordRequest& wri
       return invalid(
           "Coterie-Expires-Ms is for a PUT, and must be a time in milliseconds since 1970");
     }
-    if (auto fine = wire::check_expiry(write.expires_ms); !fine) return fine;
+    if (auto fine = wire::check_expiry_unit(write.expires_ms); !fine) return fine;
   }
   const std::string* context_text = http::find_value(request.headers, "coterie-context");
   if (auto fine = read_condition(request, write); !fine || context_text == nullptr) return fine;
