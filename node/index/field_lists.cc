@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <set>
 #include <utility>
 
 #include "base/codec.h"
@@ -12,6 +13,18 @@ namespace {
 
 /// A term in the list of a later field begins with this byte plus the field's place.
 constexpr unsigned char first_list_byte = 16;
+
+/// Lists the values of a field for all groups, like those of a map. Returns false if there are too
+/// many of them.
+bool add_shared_terms(const FieldValues& values, std::size_t field, std::vector<Bytes>& terms) {
+  std::set<BytesView> all(values.common.at(field).begin(), values.common.at(field).end());
+  for (const FieldValues::Row& row : values.elements) {
+    all.insert(row.at(field).begin(), row.at(field).end());
+  }
+  if (all.size() > limits::index_terms) return false;
+  for (const BytesView value : all) terms.push_back(list_term(field, {}, value));
+  return true;
+}
 
 }  // namespace
 
@@ -29,9 +42,14 @@ bool is_list_term(BytesView term) {
   return !term.empty() && static_cast<unsigned char>(term[0]) >= first_list_byte;
 }
 
-void add_list_terms(const FieldValues& values, const Index& index, std::vector<Bytes>& terms) {
+bool add_list_terms(const FieldValues& values, const Index& index, std::vector<Bytes>& terms) {
+  if (values.is_wide(1)) return false;
   values.add_entry_terms(index, 1, terms);
   for (std::size_t field = 1; field < index.fields.size(); ++field) {
+    if (values.is_wide(field + 1)) {
+      if (!add_shared_terms(values, field, terms)) return false;
+      continue;
+    }
     std::vector<Bytes> whole;
     values.add_entry_terms(index, field + 1, whole);
     for (const BytesView term : whole) {
@@ -40,6 +58,7 @@ void add_list_terms(const FieldValues& values, const Index& index, std::vector<B
       terms.push_back(list_term(field, term.substr(0, bytes), term.substr(bytes)));
     }
   }
+  return true;
 }
 
 /// Returns the start of a bound that the entries of the chosen list can tell apart.
@@ -102,7 +121,7 @@ void ListChoice::end_round(const std::vector<Interval>& ranges, std::size_t vain
 }
 
 bool ListChoice::is_wasteful(std::size_t matches) const {
-  // The first page should decide, and it has no time for as many gets as a large group needs.
+  // Each page counts from 0, and has no time for as many gets as a large group needs.
   constexpr std::size_t trial_share = 16;
   return !groups_.empty() &&
          groups_.front().vain_gets > matches + groups_.front().records / trial_share;

@@ -22,8 +22,10 @@ inline constexpr std::size_t group_bytes_most =
 [[nodiscard]] Bytes list_term(std::size_t field, BytesView group, BytesView value);
 /// Returns true for a term that list_term() has made.
 [[nodiscard]] bool is_list_term(BytesView term);
-/// Adds the terms of a value that one write has made as a whole, for the lists of all fields.
-void add_list_terms(const FieldValues& values, const Index& index, std::vector<Bytes>& terms);
+/// Adds the terms of a JSON text to the lists of all fields. Returns false if one field alone has
+/// too many values.
+[[nodiscard]] bool add_list_terms(const FieldValues& values, const Index& index,
+                                  std::vector<Bytes>& terms);
 
 /// Chooses the list from which a query takes its candidates. It begins with that of the first
 /// field. Within a large group, it reads the list of the next field, which has the wanted order.

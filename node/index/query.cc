@@ -96,10 +96,11 @@ Result<void> Query::resume(BytesView cursor) {
   const std::uint64_t hash = reader.u64();
   const BytesView bound = reader.sized();
   const BytesView last_rank = reader.sized();
+  const BytesView passed = format == first_list_cursor_format ? reader.sized() : BytesView();
   const BytesView covered = cursor.substr(0, cursor.size() - reader.left());
   const bool is_known = format == cursor_format || format == first_list_cursor_format;
   if (reader.u64() != hash64(covered) || !reader.finished() || !is_known || bound.empty() ||
-      bound.size() > limits::index_bound_bytes) {
+      std::max(bound.size(), passed.size()) > limits::index_bound_bytes) {
     return wrong("is damaged, or does not come from a query");
   }
   if (id != index_.id) {
@@ -109,8 +110,10 @@ Result<void> Query::resume(BytesView cursor) {
   if (hash != hash_) {
     return wrong("belongs to another query; keep the values and the order from page to page");
   }
-  if (format == first_list_cursor_format && may_drop_lists()) drop_lists();
-  is_first_page_ = false;
+  if (format == first_list_cursor_format && may_drop_lists()) {
+    drop_lists();
+    passed_ = passed;
+  }
   last_rank_ = last_rank;
   advance_to(Bytes(bound));
   has_advanced_ = false;
@@ -121,23 +124,22 @@ bool Query::needs_order() const {
   return shape_ != wire::RangeShape::count && !conditions_.names_terms();
 }
 
-/// A query that needs no order can read a group of any size in the first list. Its positions are
-/// then different, so it must choose that before it has returned a page.
+/// A query that needs no order can read a group of any size in the list of the first field.
 bool Query::may_drop_lists() const {
-  return is_first_page_ && conditions_.lists() > 1 && !needs_order();
+  return conditions_.lists() > 1 && !needs_order();
 }
 
-/// Begins the query again, in the list of the first field.
+/// Reads the list of the first field from its start. The query skips the matches that it has had.
 void Query::drop_lists() {
+  passed_ = bound_.value_or(Bytes());
+  if (!last_rank_.empty() && !is_before(last_rank_, bound_)) {
+    passed_ = descends_ ? last_rank_ : last_rank_ + '\0';
+  }
   conditions_.drop_lists();
-  has_dropped_lists_ = true;
   lists_ = ListChoice(0);
   ranges_ = conditions_.entry_ranges();
   bound_.reset();
   last_rank_.clear();
-  known_.clear();
-  results_.clear();
-  result_bytes_ = count_ = 0;
   rounds_ = 0;
 }
 
@@ -331,6 +333,10 @@ void Query::on_record(BytesView key, const wire::GetReply& record, TermReader& r
   }
   const Bytes tail = tail_of(key);
   if (!first) return remember(tail);
+  if (passed_ && !passed_->empty() &&
+      is_before(first->substr(0, limits::index_entry_term_bytes) + tail, passed_)) {
+    return remember(tail);
+  }
   // Only the round that covers the record's first matching term returns it.
   Match match{.key = Bytes(key), .position = first->substr(0, entry_bytes) + tail};
   if (!is_before(match.position, round_.bound)) return;
@@ -422,11 +428,12 @@ wire::FindReply Query::page() {
   if (ranges_.empty()) return out;
   cursor_.clear();
   ByteWriter writer(cursor_);
-  writer.u8(has_dropped_lists_ ? first_list_cursor_format : cursor_format);
+  writer.u8(passed_ ? first_list_cursor_format : cursor_format);
   writer.u64(index_.id);
   writer.u64(hash_);
   writer.sized(descends_ ? ranges_.back().to : ranges_.front().from);
   writer.sized(last_rank_);
+  if (passed_) writer.sized(*passed_);
   writer.u64(hash64(cursor_));
   out.cursor = cursor_;
   return out;

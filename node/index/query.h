@@ -129,6 +129,9 @@ class Query {
   /// A *rank* is a position with a longer term, by which results are sorted. If this one is not
   /// empty, earlier pages have returned the matches up to it.
   Bytes last_rank_;
+  /// Set by drop_lists(). The query has returned the matches whose whole terms lie before this
+  /// bound. It is empty if there were none.
+  std::optional<Bytes> passed_;
   Round round_;
   /// The tails of records that this page has read, and that no later round would return.
   std::set<Bytes, std::less<>> known_;
@@ -136,8 +139,6 @@ class Query {
   std::size_t result_bytes_ = 0;
   std::uint32_t count_ = 0;
   unsigned rounds_ = 0;
-  bool is_first_page_ = true;
-  bool has_dropped_lists_ = false;
   bool is_full_ = false;
   bool has_advanced_ = false;
   Bytes cursor_;

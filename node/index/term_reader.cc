@@ -27,10 +27,19 @@ void add_contents(const FieldValues& values, Terms& terms) {
   std::ranges::transform(terms.contents, values.contents, terms.contents.begin(), std::ranges::max);
 }
 
-void add_text_terms(const FieldValues& values, const Bucket& bucket, const Index& index,
+/// Adds the terms of a JSON text. If it has too many, adds none and returns false.
+bool add_text_terms(const FieldValues& values, const Bucket& bucket, const Index& index,
                     std::vector<Bytes>& terms) {
-  if (has_field_lists(bucket, index)) return add_list_terms(values, index, terms);
-  values.add_entry_terms(index, entry_fields(bucket, index), terms);
+  if (has_field_lists(bucket, index)) {
+    const std::size_t before = terms.size();
+    if (add_list_terms(values, index, terms)) return true;
+    terms.resize(before);
+    return false;
+  }
+  const std::size_t fields = entry_fields(bucket, index);
+  if (values.is_wide(fields)) return false;
+  values.add_entry_terms(index, fields, terms);
+  return true;
 }
 
 /// Adds the terms of a map for the list of a later field.
@@ -141,11 +150,11 @@ std::vector<Terms> TermReader::terms_of(const Record& record, const Bucket& buck
       const FieldValues values = FieldValues::of(json_, index, fields);
       const std::size_t lists = has_field_lists(bucket, index) ? fields : 1;
       // Many siblings must not multiply the limit.
-      if (values.is_wide(fields) || out[i].all.size() > lists * limits::index_terms) {
-        out[i].all.emplace_back();
-      } else {
+      if (out[i].all.size() <= lists * limits::index_terms &&
+          add_text_terms(values, bucket, index, out[i].all)) {
         add_contents(values, out[i]);
-        add_text_terms(values, bucket, index, out[i].all);
+      } else {
+        out[i].all.emplace_back();
       }
     }
   }
@@ -201,7 +210,7 @@ std::size_t TermReader::entry_bytes(BytesView text, const Bucket& bucket) {
     const std::size_t fields = entry_fields(bucket, index);
     const FieldValues values = FieldValues::of(json_, index, fields);
     std::vector<Bytes> terms;
-    if (!values.is_wide(fields)) add_text_terms(values, bucket, index, terms);
+    add_text_terms(values, bucket, index, terms);
     make_set(terms);
     bytes += bytes_in(terms, index);
   }
@@ -215,7 +224,9 @@ Result<void> TermReader::check_value(BytesView value, const Bucket& bucket) {
   const Index* wide = nullptr;
   bool is_parsed = false;
   for (const Index& index : bucket.indexes) {
-    const std::size_t fields = entry_fields(bucket, index);
+    // A merging bucket does not combine the values of large arrays, and limits only the first
+    // field.
+    const std::size_t fields = bucket.is_merging() ? 1 : index.fields.size();
     if (!may_be_wide(commas, fields)) continue;
     if (!std::exchange(is_parsed, true)) json_.parse(value);
     if (FieldValues::of(json_, index, fields).is_wide(fields)) wide = &index;

@@ -100,6 +100,26 @@ TEST_CASE("a small group is sorted if other groups have too many values with the
   const Question other{.equal = {text_value("other")}};
   CHECK(maps.refusal(other, {}, ErrorCode::too_large).contains("Index shorter values"));
   CHECK(maps.page({.equal = {text_value("other"), text_value(start + "777")}}, "777").count == 1);
+  for (int at = 0; at < 300; ++at) {
+    const std::string name = "a" + std::to_string(at);
+    maps.put(name, {field_of("status", "other"), field_of("url", name)});
+  }
+  // The first pages count the short values, and a later one meets the long ones.
+  CHECK(maps.count({.equal = other.equal,
+                    .from = text_value("a"),
+                    .shape = wire::RangeShape::count,
+                    .rounds = 1}) == limits::query_sorted_records + 1200);
+}
+
+TEST_CASE("a text with two long arrays is accepted, and has one entry for each element") {
+  Tickets tickets(200, false, [](int) { return true; });
+  Bytes numbers = "1000";
+  for (int at = 1001; at < 1100; ++at) numbers.append(",").append(std::to_string(at));
+  const Bytes json = R"({"status":["open",)" + numbers + R"(],"opened":[)" + numbers + "]}";
+  CHECK(tickets.copy.indexes().check_value(key_for("long"), json));
+  tickets.put("long", {merging::encode_element({}, merging::ElementKind::text, json)});
+  CHECK(tickets.copy.counts().entries == 400 + 101 + 100);
+  CHECK(tickets.page(newest, "long").count == 20);
 }
 
 TEST_CASE("a group that only seems too large is sorted before the query is refused") {
