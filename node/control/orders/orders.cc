@@ -409,6 +409,11 @@ void Orders::carry_out(const topology::EmptyBucket& order, Answered done) {
   const auto empty = [this, order](EpochContents& next) -> Result<void> {
     if (auto fine = check_may_use(*view_(), wire::bucket_deletion_feature); !fine) return fine;
     if (const Bucket* bucket = epochs_.newest()->bucket(order.name)) {
+      if (order.id && *order.id != bucket->id) {
+        return fail(ErrorCode::refused, "bucket " + order.name +
+                                            " has been emptied or replaced since its id was read. "
+                                            "To erase its present records, give the order anew");
+      }
       if (auto fine = check_not_for_other_clients(*bucket); !fine) return fine;
     }
     return empty_bucket(next, order.name);

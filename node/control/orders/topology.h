@@ -118,6 +118,9 @@ struct DeleteBucket {
 /// the members that can be reached.
 struct EmptyBucket {
   std::string name;
+  /// If set, the order is refused unless the bucket has this id. So a late copy of it erases
+  /// nothing.
+  std::optional<BucketId> id = {};
 };
 
 /// Gives the staging buckets of a restore their real names. See finish_restore in

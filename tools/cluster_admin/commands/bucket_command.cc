@@ -345,7 +345,9 @@ int empty_bucket(const Options& options, const BucketOptions& own) {
         options, {.warning = warning, .verb = "empty", .thing = "bucket", .name = own.name});
     if (answer != exit_well) return answer;
   }
-  const Json order = {{"action", "empty_bucket"}, {"name", own.name}, {"confirmed", true}};
+  Json order = {{"action", "empty_bucket"}, {"name", own.name}, {"confirmed", true}};
+  const Json bucket = bucket_entry(options, own.name);
+  if (bucket.contains("id")) order["id"] = bucket.at("id");
   const auto answer = tell_changes(options, order.dump());
   if (!answer) return answer.error();
   const auto read_notes = [](const Json& document) {
@@ -365,7 +367,7 @@ int empty_bucket(const Options& options, const BucketOptions& own) {
                       read_document(*answer, read_notes).value_or(Notes()));
   // A user who interrupts the wait must know that the records are gone.
   std::fflush(stdout);
-  if (!bucket_entry(options, own.name).value("indexes", Json::array()).empty()) {
+  if (!bucket.value("indexes", Json::array()).empty()) {
     wait_for_indexes_of(options, own.name);
   }
   return code;

@@ -146,12 +146,15 @@ Result<topology::Order> deletion_order(const Order& order) {
     return topology::DeleteBucket{field(order, "name")};
   // A caller who adds a field such as "prefix" expects that some records stay.
   for (const auto& [key, value] : order) {
-    if (key == "action" || key == "name" || key == "confirmed") continue;
+    if (key == "action" || key == "name" || key == "confirmed" || key == "id") continue;
     return wrong_order("empty_bucket erases all records of the bucket, and takes no \"" + key +
                        '"');
   }
   if (field(order, "name").empty()) return wrong_order("name the bucket in \"name\"");
-  return topology::EmptyBucket{field(order, "name")};
+  if (!order.contains("id")) return topology::EmptyBucket{field(order, "name")};
+  const auto id = whole_number<std::uint32_t>(field(order, "id"));
+  if (!id) return wrong_order("\"id\" must be the id of the bucket, as /v1/buckets shows it");
+  return topology::EmptyBucket{field(order, "name"), BucketId{*id}};
 }
 
 Result<topology::Order> staging_order(Order order, std::uint32_t replicas) {

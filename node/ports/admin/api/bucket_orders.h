@@ -21,7 +21,7 @@ namespace coterie::admin {
                                          const Source& source);
 
 /// Parses the orders "delete_bucket" and "empty_bucket". Their fields are "name" and "confirmed";
-/// the latter must be true.
+/// the latter must be true. "empty_bucket" may also have "id".
 [[nodiscard]] Result<topology::Order> deletion_order(const Order& order);
 
 /// Parses the order "stage_bucket", which creates a staging bucket. It has the same fields as

@@ -39,4 +39,14 @@ TEST_CASE("the answer to emptying a bucket waits for the members, and names thos
   CHECK(answer->unconfirmed == std::vector{ring.at(3).identity.node});
 }
 
+TEST_CASE("a late copy of the order to empty a bucket erases nothing") {
+  RingWorld ring;
+  ring.run_for(std::chrono::seconds(5));
+  const topology::EmptyBucket order{"default", BucketId{1}};
+  REQUIRE(ring.order(ring.at(1), order));
+  const auto again = ring.order(ring.at(2), order);
+  REQUIRE_FALSE(again);
+  CHECK(again.error().message.contains("has been emptied or replaced"));
+}
+
 }  // namespace coterie::deletion_support_test
