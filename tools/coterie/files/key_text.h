@@ -48,6 +48,8 @@ class KeySurvey {
   [[nodiscard]] std::uint64_t sort_keys_without_numbers() const { return without_numbers_; }
   /// Returns true if a part of the sort keys is a number in only some records.
   [[nodiscard]] bool has_mixed_parts() const { return (number_parts_ & text_parts_) != 0; }
+  /// Returns true if further keys are not searched for repetitions.
+  [[nodiscard]] bool is_full() const { return hashes_.size() == keys_most; }
   [[nodiscard]] Repetitions repetitions();
   [[nodiscard]] static std::uint64_t hash_of_key(const FileRecord& record);
 
