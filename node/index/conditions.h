@@ -45,8 +45,8 @@ class Conditions {
   [[nodiscard]] bool is_cut(BytesView entry_term) const {
     return lacks_later_fields() || entry_term.size() == limits::index_entry_term_bytes;
   }
-  /// Returns true if an entry with this term lacks fields that the query needs, although it has
-  /// room for them. That happens only in an index with a list for each field.
+  /// Returns true if the term holds only the first of the query's fields, because it comes from the
+  /// list of one field. A term that was cut for its length does not count.
   [[nodiscard]] bool is_partial(BytesView entry_term) const {
     return has_lists_ && entry_term.size() < limits::index_entry_term_bytes &&
            bytes_of_values(entry_term, fields_) == 0;

@@ -61,7 +61,7 @@ bool add_list_terms(const FieldValues& values, const Index& index, std::vector<B
   return true;
 }
 
-/// Returns the start of a bound that the entries of the chosen list can tell apart.
+/// Shortens a bound to the fields and bytes that the entries of the chosen list hold.
 BytesView ListChoice::listed(BytesView bound) const {
   const std::size_t most =
       groups_.empty() ? limits::index_entry_term_bytes : group().size() + listed_value_bytes;

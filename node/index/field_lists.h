@@ -48,10 +48,11 @@ class ListChoice {
   /// Leaves the groups that lie outside `ranges`. A *vain* get has found no result, for example
   /// because a list has named a map of another group.
   void end_round(const std::vector<Interval>& ranges, std::size_t vain_gets);
-  /// Leaves a group if sorting it is cheaper than its vain gets and `more_gets`, or if `more_gets`
-  /// are too many to sort. Returns true then.
+  /// Stops reading a later list if sorting the group costs fewer gets. `more_gets` is the number of
+  /// gets that the list would need next. Returns true if the choice has changed.
   bool give_up(std::size_t more_gets);
-  /// Returns true if a query that need not sort would probably be cheaper in the first list.
+  /// Returns true if the later lists have caused far more vain gets than `matches`. A query that
+  /// needs no order then returns to the list of the first field.
   [[nodiscard]] bool is_wasteful(std::size_t matches) const;
 
  private:

@@ -199,8 +199,8 @@ wire::IndexScan Query::scan() {
   return out;
 }
 
-/// Estimates how many entries have the term of `next`, if so many lie before it. It assumes that
-/// their tokens are spread evenly. Returns 0 if the query should sort them itself.
+/// Estimates the size of the group that `next` lies in. `entries` of the group lie before `next`,
+/// and tokens are spread evenly. Returns 0 if the query should sort the group itself.
 std::size_t Query::group_size(std::size_t entries, BytesView next) const {
   // A shard can seek the records of one partition key only in the list of the first field.
   if (!partition_key_.empty()) return 0;

@@ -42,7 +42,7 @@ bool add_text_terms(const FieldValues& values, const Bucket& bucket, const Index
   return true;
 }
 
-/// Adds the terms of a map for the list of a later field.
+/// Adds the terms under which a map appears in the list of `field`, which is not the first field.
 void add_map_terms(const Record& record, const Index& index, std::size_t field, Terms& terms) {
   std::vector<merging::Element> firsts;
   std::vector<const Sibling*> laters;

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::uint32_t sampled_keys = 100;
 
-/// A negative number that is padded already is too long to be padded again, and so it stays.
+/// Returns the padded sort key. A key with a number that is too long stays as it is.
 Bytes in_numeric_order(const Bytes& sort_key) {
   return numeric_sort_key(sort_key).value_or(sort_key);
 }

@@ -31,7 +31,7 @@ struct Imported {
   [[nodiscard]] bool says(std::string_view part) const { return said.contains(part); }
 };
 
-/// Returns what `coterie import` would store with these words, after files with these texts.
+/// Returns the records that `coterie import WORDS FILES` would store. Each text becomes one file.
 Imported imported(Words words, const Words& texts = {}) {
   std::vector<FileDescriptor> made;
   for (const std::string& text : texts) {

@@ -19,7 +19,8 @@ class BackslashRows final : public Rows {
   [[nodiscard]] Result<bool> next(Row& row) override;
 
  private:
-  /// Adds a line to `row`. Returns true if the line ends inside quotation marks.
+  /// Splits a line into fields, and appends them to `row`. Returns true if the last field is quoted
+  /// and continues on the next line. `is_quoted` is that result of the line before.
   bool add_line(std::string_view line, bool is_quoted, Row& row) const;
 
   Lines lines_;
@@ -34,7 +35,8 @@ struct BackslashGuess {
   std::string note{};    // not empty if another guess would give other values
 };
 
-/// Reads the rest of `text` to find out how it uses backslashes. Errors: those of Lines::next().
+/// Guesses which tool has written the backslash escapes of a CSV file. It reads `text` to its end.
+/// Errors: those of Lines::next().
 [[nodiscard]] Result<BackslashGuess> guess_backslashes(Text& text);
 
 /// Undoes the escapes with which cqlsh shows a text: \\, \n, \r, \t and \xNN. Returns nullopt if

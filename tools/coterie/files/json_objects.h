@@ -23,8 +23,8 @@ class JsonObjects {
     std::uint64_t line = 0;  // the line on which the object begins
   };
 
-  /// If `list` is a path such as "rows" or "hits.hits", each of these objects is only a wrapper.
-  /// next() then returns the objects in its array with that path.
+  /// `list` is empty, or the path of an array, such as "rows" in {"rows":[{...},{...}]}. With a
+  /// path, next() returns the objects inside that array. The outer object is called the *wrapper*.
   JsonObjects(Text& text, std::string list)
       : text_(text), line_(text.first_line()), list_(std::move(list)) {}
 

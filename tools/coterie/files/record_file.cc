@@ -461,7 +461,7 @@ RecordFile::Reading RecordFile::recognize() {
   if (choice_.source != DumpSource::none) return read_dump(choice_.source);
   if (!choice_.list.empty() || choice_.backslashes != Backslashes::plain) return choose_reading();
   DumpForm form = find_dump_form(DumpSource::none);
-  // The usual reading of a long list would load it into memory as one record.
+  // Read as an ordinary file, {"rows":[...]} is one record. A long one would fill the memory.
   const bool may_be_usual = !form.is_long_list || choice_.key.value_or("").starts_with(form.list);
   Reading usual = may_be_usual ? choose_reading() : Reading{.refusal = Error{}};
   const bool is_usable = !usual.refusal && usual.good > 0 && choice_.skips_bad_lines;

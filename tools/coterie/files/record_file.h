@@ -57,7 +57,8 @@ class RecordFile {
   [[nodiscard]] bool needs_unique_keys() const { return reading_.needs_unique_keys; }
   /// Returns the sort key of the last record as it was before --numeric-sort.
   [[nodiscard]] const Bytes& last_unpadded() const { return last_unpadded_; }
-  /// Returns the guessed escapes of a CSV file, if its values depend on the guess.
+  /// Returns the kind of escapes that was guessed for a CSV file. Returns nullopt if nothing was
+  /// guessed, or if all kinds would give the same values.
   [[nodiscard]] std::optional<Backslashes> guessed_escapes() const {
     return reading_.guessed_escapes;
   }
