@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <set>
 #include <utility>
 
 #include "base/codec.h"
@@ -14,16 +13,14 @@ namespace {
 /// A term in the list of a later field begins with this byte plus the field's place.
 constexpr unsigned char first_list_byte = 16;
 
-/// Lists the values of a field for all groups, like those of a map. Returns false if there are too
-/// many of them.
-bool add_shared_terms(const FieldValues& values, std::size_t field, std::vector<Bytes>& terms) {
-  std::set<BytesView> all(values.common.at(field).begin(), values.common.at(field).end());
+/// Returns the different values that a field has in all rows.
+std::vector<Bytes> all_values_of(const FieldValues& values, std::size_t field) {
+  std::vector<Bytes> all = values.common.at(field);
   for (const FieldValues::Row& row : values.elements) {
-    all.insert(row.at(field).begin(), row.at(field).end());
+    all.insert(all.end(), row.at(field).begin(), row.at(field).end());
   }
-  if (all.size() > limits::index_terms) return false;
-  for (const BytesView value : all) terms.push_back(list_term(field, {}, value));
-  return true;
+  make_set(all);
+  return all;
 }
 
 }  // namespace
@@ -43,11 +40,15 @@ bool is_list_term(BytesView term) {
 }
 
 bool add_list_terms(const FieldValues& values, const Index& index, std::vector<Bytes>& terms) {
-  if (values.is_wide(1)) return false;
-  values.add_entry_terms(index, 1, terms);
+  const FieldValues first{.common = {all_values_of(values, 0)}};
+  if (first.is_wide(1)) return false;
+  first.add_entry_terms(index, 1, terms);
   for (std::size_t field = 1; field < index.fields.size(); ++field) {
     if (values.is_wide(field + 1)) {
-      if (!add_shared_terms(values, field, terms)) return false;
+      // There are too many combinations, so list the values for all groups, like those of a map.
+      const std::vector<Bytes> all = all_values_of(values, field);
+      if (all.size() > limits::index_terms) return false;
+      for (const Bytes& value : all) terms.push_back(list_term(field, {}, value));
       continue;
     }
     std::vector<Bytes> whole;
@@ -121,7 +122,7 @@ void ListChoice::end_round(const std::vector<Interval>& ranges, std::size_t vain
 }
 
 bool ListChoice::is_wasteful(std::size_t matches) const {
-  // Each page counts from 0, and has no time for as many gets as a large group needs.
+  // Each page counts its vain gets from 0, and has no time for as many gets as a large group needs.
   constexpr std::size_t trial_share = 16;
   return !groups_.empty() &&
          groups_.front().vain_gets > matches + groups_.front().records / trial_share;

@@ -129,7 +129,8 @@ bool Query::may_drop_lists() const {
   return conditions_.lists() > 1 && !needs_order();
 }
 
-/// Reads the list of the first field from its start. The query skips the matches that it has had.
+/// Reads the list of the first field from its start. The query skips what it has returned or
+/// counted.
 void Query::drop_lists() {
   passed_ = bound_.value_or(Bytes());
   if (!last_rank_.empty() && !is_before(last_rank_, bound_)) {

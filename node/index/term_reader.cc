@@ -224,23 +224,29 @@ Result<void> TermReader::check_value(BytesView value, const Bucket& bucket) {
   const Index* wide = nullptr;
   bool is_parsed = false;
   for (const Index& index : bucket.indexes) {
-    // A merging bucket does not combine the values of large arrays, and limits only the first
-    // field.
-    const std::size_t fields = bucket.is_merging() ? 1 : index.fields.size();
+    const std::size_t fields = entry_fields(bucket, index);
     if (!may_be_wide(commas, fields)) continue;
     if (!std::exchange(is_parsed, true)) json_.parse(value);
-    if (FieldValues::of(json_, index, fields).is_wide(fields)) wide = &index;
+    const FieldValues values = FieldValues::of(json_, index, fields);
+    std::vector<Bytes> terms;
+    if (has_field_lists(bucket, index) ? !add_list_terms(values, index, terms)
+                                       : values.is_wide(fields)) {
+      wide = &index;
+    }
   }
   json_.release();
   if (wide == nullptr) return {};
-  return fail(ErrorCode::too_large,
-              "the value would have more than " + std::to_string(limits::index_terms) +
-                  " entries, or more than " + std::to_string(term_bytes_most >> 10) +
-                  " KiB of terms, in the index " + wide->name +
-                  "; each combination of its arrays' elements gets one, so split the value" +
-                  (wide->fields.size() > 1 && wide->same_element.empty()
-                       ? ". If the fields lie in one array, create the index with --same-element"
-                       : ""));
+  return fail(
+      ErrorCode::too_large,
+      "the value would have more than " + std::to_string(limits::index_terms) +
+          " entries, or more than " + std::to_string(term_bytes_most >> 10) +
+          " KiB of terms, in the index " + wide->name +
+          (bucket.is_merging()
+               ? "; each element of an array gets one, so split the value"
+               : "; each combination of its arrays' elements gets one, so split the value") +
+          (wide->fields.size() > 1 && wide->same_element.empty() && !bucket.is_merging()
+               ? ". If the fields lie in one array, create the index with --same-element"
+               : ""));
 }
 
 }  // namespace coterie::index

@@ -22,7 +22,10 @@ void add_conditions(CLI::App& put, Coordination& out) {
       ->excludes(absent)
       // CLI11 takes an empty text for no option, so an unset variable removes the condition.
       ->check([](const std::string& text) {
-        if (text.empty()) std::fputs("warning: the value is written without a condition\n", stderr);
+        if (text.empty())
+          std::fputs(
+              "warning: --if-revision is empty, so the value is written without a condition\n",
+              stderr);
         return std::string();
       });
 }

@@ -410,9 +410,10 @@ void Orders::carry_out(const topology::EmptyBucket& order, Answered done) {
     if (auto fine = check_may_use(*view_(), wire::bucket_deletion_feature); !fine) return fine;
     if (const Bucket* bucket = epochs_.newest()->bucket(order.name)) {
       if (order.id && *order.id != bucket->id) {
-        return fail(ErrorCode::refused, "bucket " + order.name +
-                                            " has been emptied or replaced since its id was read. "
-                                            "To erase its present records, give the order anew");
+        return fail(ErrorCode::refused,
+                    "bucket " + order.name +
+                        " has been emptied or replaced since its id was read. "
+                        "To erase its present records, run the command again, or send the new id");
       }
       if (auto fine = check_not_for_other_clients(*bucket); !fine) return fine;
     }

@@ -118,8 +118,7 @@ struct DeleteBucket {
 /// the members that can be reached.
 struct EmptyBucket {
   std::string name;
-  /// If set, the order is refused unless the bucket has this id. So a late copy of it erases
-  /// nothing.
+  /// If set, the bucket must still have this id. So a late copy of the order erases nothing.
   std::optional<BucketId> id = {};
 };
 

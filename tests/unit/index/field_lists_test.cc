@@ -120,6 +120,9 @@ TEST_CASE("a text with two long arrays is accepted, and has one entry for each e
   tickets.put("long", {merging::encode_element({}, merging::ElementKind::text, json)});
   CHECK(tickets.copy.counts().entries == 400 + 101 + 100);
   CHECK(tickets.page(newest, "long").count == 20);
+  for (int at = 1100; at < 5200; ++at) numbers.append(",").append(std::to_string(at));
+  const Bytes wide = R"({"status":"open","opened":[)" + numbers + "]}";
+  CHECK(!tickets.copy.indexes().check_value(key_for("wide"), wide));
 }
 
 TEST_CASE("a group that only seems too large is sorted before the query is refused") {

@@ -153,7 +153,7 @@ Result<topology::Order> deletion_order(const Order& order) {
   if (field(order, "name").empty()) return wrong_order("name the bucket in \"name\"");
   if (!order.contains("id")) return topology::EmptyBucket{field(order, "name")};
   const auto id = whole_number<std::uint32_t>(field(order, "id"));
-  if (!id) return wrong_order("\"id\" must be the id of the bucket, as /v1/buckets shows it");
+  if (!id) return wrong_order("\"id\" must be the id of the bucket, as /v1/ring shows it");
   return topology::EmptyBucket{field(order, "name"), BucketId{*id}};
 }
 
