@@ -33,8 +33,6 @@ EDITS = (
     ("tests/process/install_test.py",
      r'assertEqual(re.findall(r"^  ([\w-]+)", listed, re.MULTILINE), commands, name)',
      r'assertLessEqual(set(commands), set(re.findall(r"^  ([\w-]+)", listed, re.MULTILINE)))'),
-    # `bucket` has one more action.
-    ("tests/process/completions_test.py", "create set delete", "create set empty delete"),
     # The old parameters of a route must be among the present ones.
     ("tests/rest/api_test.py", 'assertEqual(set(message.partition("it has: ")[2].split()),',
      'assertGreaterEqual(set(message.partition("it has: ")[2].split()),'),

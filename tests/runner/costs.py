@@ -12,6 +12,8 @@ KINDS = ("process ", "sim ", "unit ", "fuzz ")
 LEAST_CPU_S = 5  # the order of shorter tests does not matter, unless they mostly wait
 # Until tests of this many CPU seconds have ended, the machine counts as fast as the recorded one.
 FIRST_GUESS_CPU_S = 30
+# An estimate: a process test computes on this many cores, because its nodes run in parallel.
+CORES_WHILE_BUSY = 2
 
 
 @dataclasses.dataclass(frozen=True)
@@ -19,9 +21,11 @@ class Cost:
     cpu_seconds: float
     seconds: float
 
-    @property
-    def cores(self) -> float:
-        return self.cpu_seconds / max(self.seconds, 1)
+    def cores(self, slowness: float) -> float:
+        """Returns how many cores the test keeps busy on a machine that needs `slowness` times the
+        CPU. The test computes longer there, but its idle time stays the same."""
+        busy = min(self.cpu_seconds / CORES_WHILE_BUSY, self.seconds)
+        return slowness * self.cpu_seconds / max(self.seconds - busy + slowness * busy, 1)
 
 
 UNKNOWN_PROCESS_TEST = Cost(20, 60)
@@ -42,9 +46,13 @@ class Costs:
 
     def slowness(self, rows: list[seconds.Row]) -> float:
         """Returns how many times the recorded CPU the process tests of this run have needed."""
-        known = [row for row in rows if ": process " in row.name and row.name in self.recorded]
-        needed = sum(row.cpu_seconds for row in known)
-        recorded = sum(self.recorded[row.name].cpu_seconds for row in known)
+        needed = recorded = 0.0
+        for row in rows:
+            # The stage compatible has no records, so use those of the stage release.
+            name = row.name.replace("compatible: ", "release: ")
+            if ": process " in name and (cost := self.recorded.get(name)):
+                needed += row.cpu_seconds
+                recorded += cost.cpu_seconds
         return (FIRST_GUESS_CPU_S + needed) / (FIRST_GUESS_CPU_S + recorded)
 
 

@@ -32,9 +32,9 @@ class Lanes:
         self.tally = tally
         self.traces = {}
         self.costs = costs.Costs(costs.read(costs.FILE))
-        self.real_time = Lane(lambda: jobs * (1 - SPARED_PART) / self.costs.slowness(taken.rows),
+        self.real_time = Lane(jobs * (1 - SPARED_PART),
                               min(jobs * PROCESS_TESTS_A_CORE, PROCESS_TESTS_MOST))
-        self.computing = Lane(lambda: jobs, jobs)
+        self.computing = Lane(jobs, jobs)
 
     def begin(self, tests, scale):
         """Queues these tests, and returns at once."""
@@ -42,7 +42,8 @@ class Lanes:
             cost = self.costs.of(test.build.name, test.name)
             work = functools.partial(self.run, test, scale)
             if test.kind == "process":
-                return Job(work, cost.seconds, cost.cores, "alone" in test.suites)
+                return Job(work, cost.seconds, lambda: cost.cores(self.costs.slowness(taken.rows)),
+                           "alone" in test.suites)
             return Job(work, cost.cpu_seconds)
 
         self.real_time.add([job_of(test) for test in tests if test.kind == "process"])

@@ -11,7 +11,9 @@ from typing import Any
 class Job:
     work: Callable[[], Any]
     seconds: float  # expected; long jobs begin first, so that no core waits at the end
-    cores: float = 1  # that it keeps busy on average
+    # Returns how many cores the job uses on average. This is a function, because the estimate
+    # changes as the runner learns how fast the machine is.
+    cores: Callable[[], float] = lambda: 1
     is_alone: bool = False  # no other job of its lane may run beside it
     future: concurrent.futures.Future = dataclasses.field(default_factory=concurrent.futures.Future)
 
@@ -19,7 +21,7 @@ class Job:
 def next_job(waiting: list[Job], running: list[Job], cores: float, most: int) -> Job | None:
     """Returns the job that may begin now. A job that runs alone takes the next moment at which
     nothing runs, and until then it holds no other job back."""
-    if len(running) >= most or sum(job.cores for job in running) >= cores or \
+    if len(running) >= most or sum(job.cores() for job in running) >= cores or \
             any(job.is_alone for job in running):
         return None
     return max((job for job in waiting if not (running and job.is_alone)),
@@ -27,9 +29,9 @@ def next_job(waiting: list[Job], running: list[Job], cores: float, most: int) ->
 
 
 class Lane:
-    """`cores` is asked before each start. At most `most` jobs run at once."""
+    """At most `most` jobs run at once."""
 
-    def __init__(self, cores: Callable[[], float], most: int) -> None:
+    def __init__(self, cores: float, most: int) -> None:
         self.cores = cores
         self.most = most
         self.lock = threading.Lock()
@@ -58,7 +60,7 @@ class Lane:
             self.waiting = []
 
     def begin_jobs(self) -> None:
-        while job := next_job(self.waiting, self.running, self.cores(), self.most):
+        while job := next_job(self.waiting, self.running, self.cores, self.most):
             self.waiting.remove(job)
             try:
                 threading.Thread(target=self.run, args=(job,)).start()

@@ -89,12 +89,14 @@ def lower_session(process):
             return
 
 
-def seconds_without_a_core(process):
-    """Returns how long the program's first thread has waited for a core; 0 if unknown."""
-    try:
-        return int(pathlib.Path(f"/proc/{process.pid}/schedstat").read_text().split()[1]) / 1e9
-    except OSError:
-        return 0
+def seconds_without_a_core(process, proc="/proc"):
+    """Returns the longest time that a thread of the program has waited for a core; 0 if unknown."""
+    nanoseconds = [0]
+    with contextlib.suppress(OSError):  # the program may end meanwhile
+        for thread in pathlib.Path(proc, str(process.pid), "task").iterdir():
+            with contextlib.suppress(OSError):  # a thread may end meanwhile
+                nanoseconds.append(int((thread / "schedstat").read_text().split()[1]))
+    return max(nanoseconds) / 1e9
 
 
 def finish(process, limit_s):

@@ -23,7 +23,7 @@ from .counting import count, count_planted
 from .execute import Lanes, command_of
 from .lane import Job, Lane, next_job
 from .passed import Passed
-from .programs import Interrupted, Programs, run_limited
+from .programs import Interrupted, Programs, run_limited, seconds_without_a_core
 from .tally import Counts, Tally
 
 
@@ -156,6 +156,15 @@ class Ending(unittest.TestCase):
         with mock.patch("tests.runner.programs.seconds_without_a_core", return_value=600):
             self.assertEqual(Programs().run(["sleep", "0.3"], os.environ, ".", 0.01)[1], 0)
 
+    def test_the_wait_of_a_worker_thread_counts_while_the_main_thread_sleeps(self):
+        proc = self.enterContext(tempfile.TemporaryDirectory())
+        for thread in ("7", "8", "9"):
+            pathlib.Path(proc, "7", "task", thread).mkdir(parents=True)
+        pathlib.Path(proc, "7/task/7/schedstat").write_text("5 1000000000 1\n")
+        pathlib.Path(proc, "7/task/9/schedstat").write_text("5 3000000000 1\n")
+        self.assertEqual([seconds_without_a_core(types.SimpleNamespace(pid=pid), proc)
+                          for pid in (7, 6)], [3, 0])
+
 
 class Running(unittest.TestCase):
     def failures_of(self, script):
@@ -255,7 +264,8 @@ unittest.main()"""
 
 class Scheduling(unittest.TestCase):
     def test_the_longest_job_begins_while_there_is_room(self):
-        short, long, alone = Job(print, 1, 0.2), Job(print, 9, 0.9), Job(print, 5, 0.1, True)
+        short, long = Job(print, 1, lambda: 0.2), Job(print, 9, lambda: 0.9)
+        alone = Job(print, 5, lambda: 0.1, True)
         for waiting, running, expected in (
                 ([short, long], [], long),
                 ([short, long], [short] * 3, long),
@@ -268,7 +278,7 @@ class Scheduling(unittest.TestCase):
             self.assertIs(next_job(waiting, running, cores=1, most=4), expected)
 
     def test_all_jobs_run_and_an_exception_reaches_the_one_who_waits(self):
-        lane, order = Lane(lambda: 0.5, 1), []
+        lane, order = Lane(0.5, 1), []
         lane.add([Job(lambda at=at: order.append(at), at, is_alone=at == 1) for at in range(4)])
         lane.add([Job(lambda: 1 / 0, -1)])
         self.assertRaises(ZeroDivisionError, lane.wait)
@@ -276,15 +286,36 @@ class Scheduling(unittest.TestCase):
 
     def test_a_job_that_gets_no_thread_fails_instead_of_waiting_for_ever(self):
         with mock.patch.object(threading.Thread, "start", side_effect=RuntimeError):
-            future, = Lane(lambda: 1, 1).add([Job(print, 1)])
+            future, = Lane(1, 1).add([Job(print, 1)])
         self.assertRaises(RuntimeError, future.result, 0)
 
     def test_a_slow_machine_shows_in_the_cpu_of_the_tests_that_have_ended(self):
         recorded = costs.Costs({"release: process x": costs.Cost(300, 900)})
         rows = [seconds.Row("release: process x", 1, 630), seconds.Row("release: process y", 1, 99)]
         self.assertEqual([recorded.slowness([]), recorded.slowness(rows)], [1, 2])
-        self.assertAlmostEqual(recorded.of("first", "process x").cores, 1 / 3)
+        self.assertAlmostEqual(recorded.of("first", "process x").cores(1), 1 / 3)
         self.assertEqual(recorded.of("release", "process y"), costs.UNKNOWN_PROCESS_TEST)
+
+    def test_a_slow_machine_shows_in_the_stage_compatible_but_a_sanitizer_is_not_slowness(self):
+        recorded = costs.Costs({"release: process x": costs.Cost(300, 900)})
+        self.assertEqual(recorded.slowness([seconds.Row("compatible: process x", 1, 630)]), 2)
+        self.assertEqual(recorded.slowness([seconds.Row("tsan: process x", 1, 630)]), 1)
+
+    def test_a_queued_test_counts_as_more_cores_once_the_machine_has_proved_slow(self):
+        lanes = Lanes(2, Tally(), None)
+        lanes.costs = costs.Costs({"release: process x": costs.Cost(10, 40)})
+        lanes.real_time = mock.Mock()
+        lanes.begin([Test("process x", [], {}, ".", 1, [], [], Build("release", "g++", []))], "")
+        job, = lanes.real_time.add.call_args.args[0]
+        with mock.patch.object(seconds, "rows", []) as rows:
+            self.assertAlmostEqual(job.cores(), 10 / 40)
+            rows.append(seconds.Row("release: process x", 1, 90))
+            self.assertAlmostEqual(job.cores(), 30 / 50)
+
+    def test_a_test_that_needs_more_cpu_also_takes_longer(self):
+        self.assertAlmostEqual(costs.Cost(10, 40).cores(3), 30 / 50)
+        self.assertAlmostEqual(costs.Cost(30, 60).cores(1 / 3), 10 / 50)
+        self.assertAlmostEqual(costs.Cost(180, 60).cores(1 / 3), 3)  # it never waits
 
     def test_the_process_tests_of_all_stages_begin_before_other_tests_are_built(self):
         run = stages.Run(types.SimpleNamespace(long=False, again=False, jobs=1), Tally())
