@@ -13,6 +13,7 @@
 #include "base/session/limits.h"
 #include "client/values.h"
 #include "ring/bucket_entries.h"
+#include "ring/transition/entries.h"
 #include "tests/sim/nodes/sdk_host.h"
 #include "tests/sim/sessions/ladder.h"
 
@@ -208,6 +209,7 @@ class SessionActivity final : public Activity {
 
   void send(std::size_t user, Ladder& ladder, const client::Context& context) {
     const std::size_t version = ++ladder.top;
+    ladder.epoch_of_top = scene_.epoch().number().number;
     if (random_.chance(0.2)) ladder.deletes.insert(version);
     tell(user, "writes version " + std::to_string(version) + " of " + name_of(ladder) +
                    (ladder.deletes.contains(version) ? ", a delete" : ""));
@@ -260,11 +262,27 @@ class SessionActivity final : public Activity {
                        counted<client::ScanPage>(user, take));
   }
 
+  /// A write in doubt may lie on one owner only, and is lost if that node is removed.
+  [[nodiscard]] bool may_have_lost_top(const Ladder& ladder) const {
+    if (!ladder.is_retired) return false;
+    const Epoch& now = scene_.epoch();
+    const PartitionId partition =
+        now.partition(now.token(*now.bucket(ladder.key.bucket), ladder.key.partition_key));
+    for (std::uint64_t number = ladder.epoch_of_top; number <= now.number().number; ++number) {
+      const Epoch* epoch = scene_.epoch(number);
+      if (epoch == nullptr) continue;
+      const auto is_removed = [epoch](NodeId node) { return transition::is_removed(*epoch, node); };
+      if (std::ranges::any_of(epoch->holders(partition), is_removed)) return true;
+    }
+    return false;
+  }
+
   /// Judges what a read has shown. `floor` is that of the session when the read began. A query that
   /// leaves a record out sets no floor, because an older value may still be on its way to an owner.
   void observe(std::size_t user, Ladder& ladder, std::size_t floor,
                const std::vector<client::Sibling>& siblings, Read read) {
     ++reads_;
+    if (floor == ladder.top && may_have_lost_top(ladder)) --floor;
     const std::vector<std::size_t> versions = versions_in(siblings);
     const auto version = versions.empty() ? ladder.absent_from(floor) : versions.front();
     const std::string what = std::string(read == Read::get ? "gets " : "lists ") + name_of(ladder) +

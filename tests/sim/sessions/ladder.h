@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
@@ -19,6 +20,7 @@ struct Ladder {
   bool is_busy = false;
   /// True after a write in doubt. That write may come late, so no other may follow it.
   bool is_retired = false;
+  std::uint64_t epoch_of_top = 0;  ///< the newest epoch when the last write began
   /// For each session, the newest version that it has certainly read or written.
   std::map<std::size_t, std::size_t> floors = {};
 
