@@ -51,6 +51,10 @@ bench_verify = declare_dependency(dependencies: [bench, verify_judge],
 shared_library('slow_disk', 'micro/slow_disk.cc', dependencies: dependency('dl'),
   override_options: ['b_sanitize=none'])
 
+# bench/instructions loads this library into the nodes, to make counts depend less on the machine.
+steady_counts = shared_library('steady_counts', 'micro/hidden_faults.cc', 'micro/slow_clock.cc',
+  dependencies: dependency('dl'), override_options: ['b_sanitize=none'])
+
 # Each of these programs measures one part alone. None of them is a test.
 executable('coordinator_bench', 'micro/coordinator_bench.cc',
   implicit_include_directories: false,

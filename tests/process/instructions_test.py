@@ -24,7 +24,7 @@ class Counts(unittest.TestCase):
 
     def test_no_count_has_grown(self):
         done = self.check()
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertEqual(done.returncode, 0, done.stderr + done.stdout)
 
     def test_growth_fails_the_check(self):
         recorded = json.loads(RECORDED.read_text(encoding="utf-8"))
