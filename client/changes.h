@@ -29,6 +29,15 @@ struct Condition {
   [[nodiscard]] static Condition value(Bytes value) {
     return {.kind = wire::Condition::value, .expected = std::move(value)};
   }
+  /// Returns a condition that holds if the record has a decimal integer from `least` to `most`
+  /// before the batch. A missing record counts as 0. The batch fails with `invalid_argument` if the
+  /// record has any other value, or if an earlier step changes it.
+  [[nodiscard]] static Condition between(std::int64_t least, std::int64_t most) {
+    return {.kind = wire::Condition::bounds,
+            .expected = wire::encode(wire::Bounds{.at_least = least, .at_most = most})};
+  }
+  [[nodiscard]] static Condition at_least(std::int64_t least) { return between(least, INT64_MAX); }
+  [[nodiscard]] static Condition at_most(std::int64_t most) { return between(INT64_MIN, most); }
 
   wire::Condition kind = wire::Condition::none;
   std::uint64_t at = 0;

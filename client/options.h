@@ -25,6 +25,9 @@ using Durability = wire::Durability;
 /// Says whether fallbacks may take the place of owners that cannot be reached. `yes` works only if
 /// the bucket allows it.
 using Sloppy = wire::Sloppy;
+/// `unchanged` requires that the record has a value, and that nobody has written it since the read
+/// that gave the write's context. `absent` requires that it has no value.
+using Precheck = wire::Precheck;
 /// What a scan returns: `records`, `keys` (records with empty values) or only their `count`.
 using RangeShape = wire::RangeShape;
 
@@ -140,10 +143,15 @@ struct PutOptions {
   /// See also Client::can_repeat_in_doubt() and can_replace_in_doubt(). A ValueChange with this
   /// option is refused if it writes a counter, a member or a field, or has a condition.
   bool replaces_in_doubt = false;
-  /// A write to a merging bucket begins with a read, which has this quorum. Without it, the read
-  /// has the bucket's R, or follows `w` if that is `local` or below the bucket's W.
+  /// The quorum of the read that begins a write to a merging bucket, or a write with a precheck.
+  /// Without it, the read has the bucket's R. In a merging bucket, it then follows `w` if that is
+  /// `local` or below the bucket's W.
   Quorum r{};
   Session session{};  ///< as in GetOptions
+  /// Makes the write read `r` owners first, and fail with `condition_failed` if a conflicting write
+  /// was acknowledged before. Two writes at the same time may both pass, unless the bucket is
+  /// linearizable. It cannot be combined with `replaces_in_doubt`, or with a merging bucket.
+  Precheck precheck = Precheck::none;
 };
 
 struct ScanOptions {

@@ -172,6 +172,9 @@ struct ScanPage {
   std::uint64_t count = 0;
   /// As in GetResult.
   bool is_weak = false;
+  /// Explains an empty page if the client sees that the bounds cannot match. The text is for
+  /// people.
+  std::string warning{};
 };
 
 /// Says how far Client::remove_range() has come.

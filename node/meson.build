@@ -48,8 +48,8 @@ node_lib = static_library('coterie_node',
   include_directories: root, implicit_include_directories: false, override_options: one_unit,
   dependencies: [node_dependencies, nlohmann_json, threads, packing])
 queries_lib = static_library('coterie_queries',
-  'shard/queries/gatherer.cc', 'shard/queries/plain_entries.cc', 'shard/queries/queries.cc',
-  'shard/queries/shard_indexes.cc',
+  'shard/queries/eraser.cc', 'shard/queries/gatherer.cc', 'shard/queries/plain_entries.cc',
+  'shard/queries/queries.cc', 'shard/queries/shard_indexes.cc',
   include_directories: root, implicit_include_directories: false, override_options: one_unit,
   dependencies: node_dependencies)
 # No request of a client passes through this library.

@@ -20,12 +20,16 @@ const Bucket* bucket_called(std::span<const Bucket> buckets, const std::string& 
   return found == buckets.end() ? nullptr : &*found;
 }
 
+bool has_register_indexes(const Bucket& bucket) {
+  return bucket.is_linearizable() && !bucket.indexes.empty();
+}
+
 /// Returns the number under which a node would serve the bucket by its own file.
 std::optional<std::uint32_t> number_in(const FileSettings& file, const Bucket& bucket) {
   const auto found = std::ranges::find(file.databases, bucket.name);
   const bool fits =
       bucket.can_be_database() && (bucket.is_linearizable() || !has_name(file.atomic, bucket.name));
-  if (found == file.databases.end() || !fits) return std::nullopt;
+  if (found == file.databases.end() || !fits || has_register_indexes(bucket)) return std::nullopt;
   return static_cast<std::uint32_t>(found - file.databases.begin());
 }
 
@@ -212,7 +216,7 @@ bool adopt_choices(EpochContents& next, std::span<const Choice> choices) {
   for (const Choice& choice : choices) {
     const auto bucket = std::ranges::find(next.buckets, choice.bucket, &Bucket::id);
     if (choice.state != Choice::State::made || bucket == next.buckets.end()) continue;
-    if (bucket->is_settled_database()) continue;
+    if (bucket->is_settled_database() || has_register_indexes(*bucket)) continue;
     if (!bucket->database_number) {
       if (bucket_of_database(next.buckets, choice.number) != nullptr) continue;
       bucket->database_number = choice.number;

@@ -355,9 +355,13 @@ Result<void> finish_restore(EpochContents& next, const std::string& prefix,
       if (former.*limit != 0) (*staging).*limit = former.*limit;
     }
     // Programs still query these indexes. One that does not fit the restored bucket is left out.
-    for (const Index& index : former.indexes) (void)create_index(next, names[i], index);
+    // Only an index that was in a linearizable bucket proves that all members can keep it there.
+    if (former.is_linearizable() || !staging->is_linearizable()) {
+      for (const Index& index : former.indexes) (void)create_index(next, names[i], index);
+    }
     own_databases.push_back(std::exchange(staging->database_number,
                                           staging->can_be_database() ? database : std::nullopt));
+    if (staging->is_linearizable() && staging->database_number) staging->indexes.clear();
     if (auto fine = check_bucket(*staging, next.replicas); !fine) return fine;
   }
   for (std::size_t i = 0; i < names.size(); ++i) {

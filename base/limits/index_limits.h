@@ -47,6 +47,17 @@ inline constexpr auto query_hedge_time = std::chrono::milliseconds(50);
 /// A query waits this long for an owner. It repeats a failed round until this time has passed.
 inline constexpr auto query_try_time = std::chrono::milliseconds(1500);
 inline constexpr auto query_retry_pause = std::chrono::milliseconds(50);
+/// In a linearizable bucket, a query waits if a shard has more locked registers than these.
+inline constexpr std::size_t query_marks = 20'000;
+
+/// A shard remembers this many suspects of one index. A scrub finds the others.
+inline constexpr std::size_t index_suspects = 1U << 15;
+/// The eraser has at most this many reads in flight.
+inline constexpr std::size_t eraser_reads = 32;
+/// The eraser pauses before each pass, so that the writes are decided. The pause doubles while its
+/// reads settle nothing.
+inline constexpr auto eraser_pause = std::chrono::milliseconds(50);
+inline constexpr auto eraser_pause_most = std::chrono::seconds(5);
 
 /// One step of a build reads this many records, or stops when it has this many entries to write.
 inline constexpr std::size_t index_step_records = 256;

@@ -56,7 +56,7 @@ std::unexpected<Error> unknown_range_option() {
 }
 
 Result<void> check_step(const Step& step) {
-  if (step.condition > Condition::value || step.action > Action::clear) {
+  if (step.condition > Condition::bounds || step.action > Action::clear) {
     return fail(ErrorCode::unsupported_version, "this build does not know a part of the batch");
   }
   // Redis commands write longer sort keys, which the reader of a feed must be able to read.
@@ -69,6 +69,8 @@ Result<void> check_step(const Step& step) {
     return fail(ErrorCode::invalid_argument,
                 "a time to live may be at most " + std::to_string(most) + " ms");
   }
+  if (step.condition != Condition::bounds) return {};
+  if (auto bounds = decode_bounds(step.expected); !bounds) return std::unexpected(bounds.error());
   return {};
 }
 
@@ -98,6 +100,29 @@ bool is_better_home(BytesView one, BytesView other) {
 
 bool Batch::only_reads() const {
   return std::ranges::all_of(steps, [](const Step& step) { return step.action == Action::read; });
+}
+
+bool Batch::has_bounds() const {
+  return std::ranges::find(steps, Condition::bounds, &Step::condition) != steps.end();
+}
+
+Bytes encode(const Bounds& bounds) {
+  Bytes out;
+  ByteWriter writer(out);
+  writer.u64(static_cast<std::uint64_t>(bounds.at_least));
+  writer.u64(static_cast<std::uint64_t>(bounds.at_most));
+  return out;
+}
+
+Result<Bounds> decode_bounds(BytesView bytes) {
+  ByteReader reader(bytes);
+  Bounds out{.at_least = static_cast<std::int64_t>(reader.u64())};
+  out.at_most = static_cast<std::int64_t>(reader.u64());
+  if (!reader.finished()) return malformed("a bound");
+  if (out.at_least <= out.at_most) return out;
+  return fail(ErrorCode::invalid_argument, "no number is at least " + std::to_string(out.at_least) +
+                                               " and at most " + std::to_string(out.at_most) +
+                                               "; swap the bounds");
 }
 
 Bytes encode(const Batch& batch) {

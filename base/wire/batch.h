@@ -19,6 +19,15 @@ enum class Condition : std::uint8_t {
   present = 2,
   revision = 3,  ///< the record has the revision Step::revision; 0 stands for an absent record
   value = 4,     ///< the record has the value Step::expected
+  /// The record has a decimal integer within the Bounds that Step::expected encodes. An absent
+  /// record counts as 0, and any other value is an error.
+  bounds = 5,
+};
+
+/// The numbers from `at_least` to `at_most`, including both.
+struct Bounds {
+  std::int64_t at_least = INT64_MIN;
+  std::int64_t at_most = INT64_MAX;
 };
 
 /// What a batch step does to its record. The numeric values are part of the wire protocol.
@@ -58,6 +67,7 @@ struct Batch {
 
   /// Returns true if the batch changes nothing.
   [[nodiscard]] bool only_reads() const;
+  [[nodiscard]] bool has_bounds() const;
 };
 
 /// The name of the function that runs a Transact.
@@ -127,6 +137,10 @@ struct RangeReply {
   /// the next request continues behind the last record.
   Bytes next = {};
 };
+
+[[nodiscard]] Bytes encode(const Bounds& bounds);
+/// Errors: corrupt; invalid_argument if no number lies within the bounds.
+[[nodiscard]] Result<Bounds> decode_bounds(BytesView bytes);
 
 [[nodiscard]] Bytes encode(const Batch& batch);
 [[nodiscard]] Bytes encode(const Transact& transact);

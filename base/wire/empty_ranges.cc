@@ -37,13 +37,18 @@ bool is_only_text(const QueryValue& value) {
   return !json_number_in(value.text) && value.text != "true" && value.text != "false";
 }
 
-/// Returns true if both texts may be times, with offsets that differ.
-bool differ_in_offset(BytesView one, BytesView other) {
-  const auto offset = [](BytesView time) {
-    const std::size_t at = time.find_first_of("+-", time.find(':'));
-    return at == BytesView::npos ? BytesView() : time.substr(at);
+/// Returns true if both texts may be times that are written differently, so that their bytes need
+/// not have the order of the times.
+bool differ_in_form(BytesView one, BytesView other) {
+  const auto form = [](BytesView time) {
+    Bytes out(time);
+    const std::size_t offset = std::min(time.find_first_of("+-", time.find(':')), time.size());
+    std::replace_if(
+        out.begin(), out.begin() + static_cast<std::ptrdiff_t>(offset),
+        [](char c) { return c >= '0' && c <= '9'; }, '0');
+    return out;
   };
-  return one.contains(':') && other.contains(':') && offset(one) != offset(other);
+  return one.contains(':') && other.contains(':') && form(one) != form(other);
 }
 
 std::string why_not_of_type(const QueryValue& value, std::size_t field, FieldSample sample) {
@@ -67,6 +72,9 @@ std::string why_not_between(const QueryValue& from, const QueryValue& to, bool i
   const auto low = json_number_in(from.text);
   const auto high = json_number_in(to.text);
   if (low && high) {
+    // An unknown field may compare such texts as numbers or as bytes.
+    const bool is_unknown = !sample.has_texts && !sample.has_others;
+    if (is_unknown && from.type == TermType::text && from.text < to.text) return {};
     if (!sample.has_texts || sample.has_others) return *low > *high ? swapped_bounds : "";
     if (from.text < to.text) return {};
     return "the field seems to hold only texts, among which 20 comes before 5, so nothing can "
@@ -75,7 +83,7 @@ std::string why_not_between(const QueryValue& from, const QueryValue& to, bool i
   const auto lower = [](char c) { return std::tolower(static_cast<unsigned char>(c)); };
   // The field may have a type that reads these texts as times, or ignores their case.
   const bool may_be_ordered =
-      differ_in_offset(from.text, to.text) || (includes_to && from.text.starts_with(to.text)) ||
+      differ_in_form(from.text, to.text) || (includes_to && from.text.starts_with(to.text)) ||
       !std::ranges::lexicographical_compare(to.text, from.text, {}, lower, lower);
   return from.text > to.text && !may_be_ordered ? swapped_bounds : "";
 }

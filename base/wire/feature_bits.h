@@ -111,6 +111,9 @@ inline constexpr std::uint64_t moving_feature = 68719476736;
 /// null or include their upper bound.
 inline constexpr std::uint64_t typed_indexes_feature = 137438953472;
 
+/// The node checks bounds on numbers and prechecks, and keeps indexes in linearizable buckets.
+inline constexpr std::uint64_t conditions_feature = 274877906944;
+
 /// The features that this build supports.
 inline constexpr std::uint64_t own_features =
     accounts_feature | bucket_deletion_feature | resize_feature | linearizable_buckets_feature |
@@ -120,6 +123,6 @@ inline constexpr std::uint64_t own_features =
     autopilot_feature | large_changes_feature | glances_feature | file_versions_feature |
     ranges_feature | rate_limits_feature | indexes_feature | sessions_feature |
     file_checksums_feature | hidden_checksums_feature | write_names_feature | moving_feature |
-    typed_indexes_feature;
+    typed_indexes_feature | conditions_feature;
 
 }  // namespace coterie::wire

@@ -52,6 +52,11 @@ void key_parts(const auto& key, Fields& fields) {
                 "partition key and sort key together", " bytes");
 }
 
+/// Only the results of a query may have longer keys, because they may come from registers.
+void entry_keys(const auto& page, Fields& fields) {
+  for (const auto& entry : page.entries) key_parts(entry, fields);
+}
+
 void key(const auto& message, Fields& fields) {
   key_parts(message.key, fields);
 }

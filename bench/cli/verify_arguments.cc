@@ -90,7 +90,7 @@ void VerifyArguments::add_run_options() {
       .add_option(
           "--workloads", workloads_,
           "all, or some of siblings, counters, sets, linearizable, bank, sessions, indexes, "
-          "staleness and deletes, separated by commas")
+          "staleness, deletes and orders, separated by commas. all leaves out orders")
       ->capture_default_str();
   command_
       .add_option("--quorums", quorums_,
@@ -223,6 +223,8 @@ Result<verify::Settings> VerifyArguments::settings() {
   }
   auto workloads = chosen_of<verify::Workload>(verify::workload_names, "--workloads", workloads_);
   if (!workloads) return std::unexpected(workloads.error());
+  // Scripts count on what `all` runs, also against clusters that cannot run `orders`.
+  if (workloads_ == "all") std::erase(*workloads, verify::Workload::orders);
   auto quorums = quorum_pairs_of(quorums_);
   if (!quorums) return std::unexpected(quorums.error());
   out_.workloads = *std::move(workloads);

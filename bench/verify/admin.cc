@@ -110,10 +110,13 @@ Result<void> Admin::create_bucket(const std::string& name, BucketKind kind) cons
   Json order = {{"action", "create_bucket"}, {"name", name}};
   if (kind == BucketKind::lww) order["resolver"] = "lww";
   if (kind == BucketKind::merge) order["resolver"] = "merge";
-  if (kind == BucketKind::linearizable) order["kind"] = "linearizable";
+  if (kind == BucketKind::linearizable || kind == BucketKind::orders)
+    order["kind"] = "linearizable";
   auto created = order_for_bucket(ports_, name, orders_path, order,
                                   [](const Json& bucket) { return !bucket.is_null(); });
-  if (!created || (kind != BucketKind::indexed && kind != BucketKind::lww)) return created;
+  if (!created ||
+      (kind != BucketKind::indexed && kind != BucketKind::lww && kind != BucketKind::orders))
+    return created;
   // Hashed terms work with and without encryption at rest.
   order = {{"bucket", name},
            {"name", tag_index},

@@ -11,8 +11,9 @@
 
 namespace coterie::bench::verify {
 
-enum class BucketKind : std::uint8_t { siblings, indexed, lww, merge, linearizable };
-/// The buckets of the kinds `indexed` and `lww` have this index, on the field of this name.
+enum class BucketKind : std::uint8_t { siblings, indexed, lww, merge, linearizable, orders };
+/// The buckets of the kinds `indexed`, `lww` and `orders` have this index, on the field of this
+/// name. The last one is linearizable.
 inline constexpr const char* tag_index = "tag";
 
 /// A change of the members. A node is named by its gossip address.

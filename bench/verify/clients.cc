@@ -33,9 +33,10 @@ constexpr std::array<WorkloadRow, workload_names.size()> workload_rows{{
     {BucketKind::indexed, indexes_step, read_record},
     {BucketKind::siblings, staleness_step, nullptr},
     {BucketKind::siblings, deletes_step, read_record},
+    {BucketKind::orders, orders_step, read_record},
 }};
-constexpr std::array<std::string_view, 5> bucket_names{"siblings", "indexed", "lww", "merge",
-                                                       "linearizable"};
+constexpr std::array<std::string_view, 6> bucket_names{"siblings", "indexed",      "lww",
+                                                       "merge",    "linearizable", "orders"};
 
 const WorkloadRow& row_of(Workload workload) {
   return workload_rows[static_cast<std::size_t>(workload)];

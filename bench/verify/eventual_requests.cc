@@ -184,6 +184,36 @@ std::optional<Known> write_key(Caller& caller, const Known& known, Action action
   return after;
 }
 
+void write_in_transaction(Caller& caller, const Known& known, Action action) {
+  Area& area = *known.area;
+  const Value value = ++area.writes;
+  const client::Key key = key_of(area, known.key);
+  auto change = action == Action::remove
+                    ? client::Change::remove(key.sort_key)
+                    : client::Change::put(key.sort_key, text_of(caller, area, known.key, value));
+  change.condition =
+      known.values.empty()
+          ? client::Condition::absent()
+          : client::Condition::value(text_of(caller, area, known.key, known.values[0]));
+  // If the other key is the home, the record is still locked when the answer comes.
+  const client::Transaction transaction{
+      .bucket = area.bucket,
+      .steps = {{key.partition_key, std::move(change)},
+                {fmt::format("{} stock {}", area.name, caller.random.below(64)),
+                 client::Change::add("", 1)}}};
+  caller.record(
+      area,
+      {.action = action,
+       .key = known.key,
+       .value = value,
+       .argument = action == Action::write ? tag_of(caller, known.key, value) : 1,
+       .values = known.values},
+      [&](auto& port) { return port.transact(transaction); },
+      [](Operation& write, const client::Applied& result) {
+        if (!result.is_applied) write.outcome = Outcome::declined;
+      });
+}
+
 void read_group(Caller& caller, Area& area, std::uint32_t key, Action action) {
   const Value tag = tag_of(caller, key, static_cast<Value>(caller.random.below(2)));
   const Bytes group = key_of(area, key).partition_key;

@@ -28,6 +28,8 @@ std::optional<Known> read_key(Caller& caller, Area& area, std::uint32_t key,
 std::optional<Known> write_key(Caller& caller, const Known& known, Action action,
                                WriteManner manner = {});
 
+/// In a linearizable bucket: replaces the known value, and changes another key at the same moment.
+void write_in_transaction(Caller& caller, const Known& known, Action action);
 /// Reads the group of `key` by a range, or by a query for one of its tags.
 void read_group(Caller& caller, Area& area, std::uint32_t key, Action action);
 /// Deletes the group of `key` as a range. Returns true if that is acknowledged in full.

@@ -101,6 +101,16 @@ void indexes_step(Caller& caller, Area& area) {
   read_group(caller, area, key, Action::query);
 }
 
+/// Like `indexes`, but the bucket is linearizable, and each write is a transaction.
+void orders_step(Caller& caller, Area& area) {
+  const std::uint32_t key = draw_key(caller, area, 16);
+  if (const auto known = caller.random.chance(0.5) ? read_key(caller, area, key) : std::nullopt) {
+    const bool deletes = !known->values.empty() && caller.random.chance(0.3);
+    write_in_transaction(caller, *known, deletes ? Action::remove : Action::write);
+  }
+  read_group(caller, area, key, Action::query);
+}
+
 void staleness_step(Caller& caller, Area& area) {
   const auto known = read_key(caller, area, draw_key(caller, area, 4));
   if (known && caller.random.chance(0.4)) write_key(caller, *known, Action::write);

@@ -133,6 +133,8 @@ Body operation_json(const merging::Operation& operation) {
 Body step_json(const client::Transaction::Step& step) {
   const client::Change& change = step.change;
   Body out = {{"op", "read"}, {"key", step.partition_key}};
+  if (!change.sort_key.empty()) out["sort_key"] = change.sort_key;
+  if (change.action == wire::Action::remove) out["op"] = "delete";
   if (change.action == wire::Action::put) out.update({{"op", "put"}, {"value", change.value}});
   if (change.action == wire::Action::add) {
     out.update({{"op", "add"}, {"amount", std::to_string(change.amount)}});

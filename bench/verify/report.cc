@@ -178,6 +178,9 @@ NamedCounts workload_counts(const History& history, const Verdict& verdict) {
     out[static_cast<std::size_t>(history.parts[i].workload)].second +=
         its.of(Route::native) + its.over_http();
   }
+  // `--workloads all` leaves this one out, so a report does not call it unchecked.
+  static_assert(workload_names.back() == "orders");
+  if (std::ranges::count(history.parts, Workload::orders, &Part::workload) == 0) out.pop_back();
   return out;
 }
 

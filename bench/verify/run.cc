@@ -56,7 +56,7 @@ class Run {
     for (const PlannedPart& each : parts) {
       if (std::ranges::count(buckets_, each.bucket) > 0) continue;
       buckets_.push_back(each.bucket);
-      has_index |= each.bucket_kind == BucketKind::indexed;
+      has_index |= each.bucket_kind == BucketKind::indexed || each.part.is_about_queries();
       const auto created = admin_.create_bucket(each.bucket, each.bucket_kind);
       if (created) continue;
       return fail(

@@ -18,6 +18,7 @@ void sessions_step(Caller& caller, Area& area);
 void indexes_step(Caller& caller, Area& area);
 void staleness_step(Caller& caller, Area& area);
 void deletes_step(Caller& caller, Area& area);
+void orders_step(Caller& caller, Area& area);
 bool read_record(Caller& caller, Area& area, std::uint32_t key);
 
 // In number_workloads.cc:

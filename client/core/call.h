@@ -168,6 +168,10 @@ struct Call {
   /// writes without a change number, as in buckets that are not linearizable. Once a node may have
   /// executed such a write, only that node can recognise a retry.
   [[nodiscard]] bool is_bound() const { return is_write() && change == 0; }
+  [[nodiscard]] bool has_precheck() const {
+    const auto* write = std::get_if<WriteCall>(&request);
+    return write != nullptr && write->options.precheck != Precheck::none;
+  }
   [[nodiscard]] std::optional<Target> only_target() const {
     const auto* frame = std::get_if<FrameCall>(&request);
     return frame == nullptr ? std::nullopt : frame->target;

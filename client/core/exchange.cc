@@ -6,9 +6,11 @@
 #include <utility>
 
 #include "base/codec.h"
+#include "base/wire/empty_ranges.h"
 #include "base/wire/feature_bits.h"
 #include "base/wire/key_order.h"
 #include "base/wire/merging.h"
+#include "base/wire/precheck.h"
 #include "client/core/write_attempts.h"
 
 namespace coterie::client {
@@ -56,6 +58,13 @@ wire::SortKeyRange bounds_of(const Range& range) {
 
 bool is_shaped(const ScanOptions& options) {
   return options.descending || options.shape != RangeShape::records;
+}
+
+bool has_bounds(const Call::Request& request) {
+  const auto* apply = std::get_if<ApplyCall>(&request);
+  return apply != nullptr && std::ranges::any_of(apply->batch.steps, [](const Change& step) {
+           return step.condition.kind == wire::Condition::bounds;
+         });
 }
 
 std::unexpected<Error> needs_newer_nodes(const std::string& what) {
@@ -169,9 +178,12 @@ wire::Step wire_step(const WriteCall& call) {
     step.time_to_live_ms =
         static_cast<std::uint64_t>(std::max<std::int64_t>(call.options.time_to_live.count(), 0));
   }
-  if (!write.context.is_empty()) {
+  if (call.options.precheck == Precheck::absent) {
+    step.condition = wire::Condition::absent;
+  } else if (!write.context.is_empty()) {
     step.condition = wire::Condition::revision;
-    step.revision = ByteReader(write.context.bytes()).u64();
+    step.revision =
+        wire::revision_to_expect(ByteReader(write.context.bytes()).u64(), call.options.precheck);
   }
   return step;
 }
@@ -218,10 +230,13 @@ Result<Reply> read_applied(const Call::Request& request, BytesView body) {
     }
     return out;
   }
-  if (std::holds_alternative<WriteCall>(request)) {
+  if (const auto* write = std::get_if<WriteCall>(&request)) {
     if (!batch->is_applied) {
-      return fail(ErrorCode::condition_failed,
-                  "the record has changed since the read that gave this context; read it again");
+      return fail(
+          ErrorCode::condition_failed,
+          write->options.precheck == Precheck::absent
+              ? "nothing was written, because the record has a value already"
+              : "the record has changed since the read that gave this context; read it again");
     }
     return PutResult{.context = context_of(first.revision),
                      .siblings = static_cast<std::uint16_t>(first.is_present ? 1 : 0),
@@ -353,8 +368,7 @@ wire::QueryValue wire_query_value(const QueryValue& value) {
   return {.type = value.type(), .text = value.text()};
 }
 
-Bytes encode_find(const FindCall& call, BucketId bucket, const wire::Envelope& envelope,
-                  BytesView demand) {
+wire::Find find_of(const FindCall& call, BucketId bucket, BytesView demand) {
   const Query& query = call.query;
   wire::Find find{.bucket = bucket,
                   .index = query.index,
@@ -371,7 +385,31 @@ Bytes encode_find(const FindCall& call, BucketId bucket, const wire::Envelope& e
   if (query.through) find.to = wire_query_value(*query.through);
   find.includes_to = query.through.has_value();
   if (query.prefix) find.prefix = wire_query_value(*query.prefix);
-  return wire::encode(find, envelope);
+  return find;
+}
+
+/// Returns why the first and only page of a query is empty, if its bounds cannot match.
+std::string warning_for(const FindCall& call, const ScanPage& page) {
+  if (!page.records.empty() || page.count > 0 || !page.is_last || !call.cursor.bytes.empty())
+    return {};
+  return wire::why_no_match(find_of(call, {}, {}), [](std::size_t) { return wire::FieldSample(); });
+}
+
+std::string warning_for(const ScanCall& call, const ScanPage& page) {
+  if (!page.records.empty() || page.count > 0) return {};
+  return wire::why_no_sort_keys(call.range.sort_key_from, call.range.sort_key_to,
+                                call.range.sort_key_prefix);
+}
+
+template <class PageCall>
+void hand_over(PageCall& call, ScanPage page) {
+  page.warning = warning_for(call, page);
+  call.done(std::move(page));
+}
+
+Bytes encode_find(const FindCall& call, BucketId bucket, const wire::Envelope& envelope,
+                  BytesView demand) {
+  return wire::encode(find_of(call, bucket, demand), envelope);
 }
 
 /// Encodes a request for a linearizable bucket. A scan must name a partition key.
@@ -435,6 +473,8 @@ Bytes encode_request(const Call::Request& request, BucketId bucket, const wire::
                 const auto time_to_live =
                     std::max<std::int64_t>(call.options.time_to_live.count(), 0);
                 const WriteName& name = call.named.taken.name;
+                const bool runs_once =
+                    call.write.is_change || call.options.precheck != Precheck::none;
                 return wire::encode(
                     wire::Put{.id = call.id,
                               .key = wire_key(call.write.key, bucket),
@@ -448,8 +488,7 @@ Bytes encode_request(const Call::Request& request, BucketId bucket, const wire::
                               .not_after_ms = attempt.not_after_ms,
                               .repeats_after_ms = attempt.repeats_after_ms,
                               .is_change = call.write.is_change,
-                              .is_retry = call.named.is_retry ||
-                                          (call.write.is_change && attempt.age_ms != 0),
+                              .is_retry = call.named.is_retry || (runs_once && attempt.age_ms != 0),
                               .r = call.options.r,
                               .expires_ms = call.write.expires_ms,
                               .session = demand,
@@ -457,7 +496,8 @@ Bytes encode_request(const Call::Request& request, BucketId bucket, const wire::
                               .lane = name.lane,
                               .repetition = name.repetition,
                               .is_stamp_rough = name.is_rough,
-                              .age_ms = attempt.age_ms},
+                              .age_ms = attempt.age_ms,
+                              .precheck = call.options.precheck},
                     envelope);
               },
               [&](const ScanCall& scan) { return encode_scan(scan, bucket, envelope, demand); },
@@ -498,6 +538,10 @@ Result<void> check_features(const Call& call, const Bucket& bucket, std::uint64_
   }
   if ((features & wire::sessions_feature) == 0 && has_floors(call) && !bucket.is_linearizable())
     return lacks_sessions();
+  if ((features & wire::conditions_feature) == 0) {
+    if (call.has_precheck() && !bucket.is_linearizable()) return needs_newer_nodes("run prechecks");
+    if (has_bounds(request)) return needs_newer_nodes("check bounds");
+  }
   if ((features & wire::ranges_feature) != 0) return {};
   if (std::holds_alternative<RemoveRangeCall>(request)) return needs_newer_nodes("delete a range");
   const auto* scan = std::get_if<ScanCall>(&request);
@@ -588,8 +632,8 @@ void succeed(Call::Request request, Reply reply) {
   std::visit(
       Visitor{[&](GetCall& get) { get.done(std::get<GetResult>(std::move(reply))); },
               [&](WriteCall& write) { write.done(std::get<PutResult>(std::move(reply))); },
-              [&](ScanCall& scan) { scan.done(std::get<ScanPage>(std::move(reply))); },
-              [&](FindCall& call) { call.done(std::get<ScanPage>(std::move(reply))); },
+              [&](ScanCall& scan) { hand_over(scan, std::get<ScanPage>(std::move(reply))); },
+              [&](FindCall& call) { hand_over(call, std::get<ScanPage>(std::move(reply))); },
               [&](ApplyCall& apply) { apply.done(std::get<Applied>(std::move(reply))); },
               [&](RemoveRangeCall& call) { call.done(std::get<RemovedRange>(std::move(reply))); },
               [&](auto& call) { call.done(std::get<Bytes>(std::move(reply))); }},

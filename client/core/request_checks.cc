@@ -9,6 +9,7 @@
 #include "base/limits/transaction_limits.h"
 #include "base/wire/expiry.h"
 #include "base/wire/merging.h"
+#include "base/wire/precheck.h"
 
 namespace coterie::client {
 namespace {
@@ -108,6 +109,11 @@ Result<void> validate(const WriteCall& call) {
   if (write.is_delete && !write.value.empty()) {
     return fail(ErrorCode::invalid_argument, "a delete must have no value");
   }
+  if (call.options.precheck != Precheck::none && call.options.replaces_in_doubt) {
+    return fail(ErrorCode::invalid_argument,
+                "a write with a precheck cannot be repeated, so it cannot have replaces_in_doubt; "
+                "after unknown_outcome, read the record");
+  }
   if (auto fine = validate(call.options.r); !fine) return fine;
   if (auto fine = wire::check_expiry_unit(write.expires_ms); !fine) return fine;
   if (auto fine = validate(write.key); !fine || !write.is_change) return fine;
@@ -205,7 +211,15 @@ std::unexpected<Error> wrong_deadline() {
 
 Result<void> check_bucket(const Call::Request& request, const Bucket& bucket) {
   const auto* call = std::get_if<WriteCall>(&request);
-  if (call == nullptr || !call->write.is_change || bucket.is_merging()) return {};
+  if (call == nullptr) return {};
+  const wire::Put put{.id = {},
+                      .key = {},
+                      .context = call->write.context.bytes(),
+                      .is_delete = call->write.is_delete,
+                      .sloppy = call->options.sloppy,
+                      .precheck = call->options.precheck};
+  if (auto fine = wire::check_precheck(put, bucket.resolver); !fine) return fine;
+  if (!call->write.is_change || bucket.is_merging()) return {};
   return fail(ErrorCode::invalid_argument,
               "the bucket \"" + bucket.name +
                   "\" does not merge; counters, sets and maps need one "

@@ -9,7 +9,7 @@ namespace coterie::client {
 /// context.
 [[nodiscard]] Result<void> validate(const Call::Request& request);
 /// Refuses a change for a bucket that does not merge. A node of an older release would store the
-/// encoded change as a value.
+/// encoded change as a value. Also refuses a precheck that does not suit the write or the bucket.
 [[nodiscard]] Result<void> check_bucket(const Call::Request& request, const Bucket& bucket);
 /// Returns the error for a deadline that is not between 1 ms and limits::request_deadline_most.
 [[nodiscard]] std::unexpected<Error> wrong_deadline();

@@ -18,7 +18,9 @@ bool depends_on_site(const Call::Request& request, const Bucket& bucket) {
   };
   if (bucket.is_linearizable()) return false;
   if (const auto* write = std::get_if<WriteCall>(&request)) {
-    return is_local(write->options.w, bucket.w_sites);
+    return is_local(write->options.w, bucket.w_sites) ||
+           (write->options.precheck != Precheck::none &&
+            is_local(write->options.r, bucket.r_sites));
   }
   if (const auto* removal = std::get_if<RemoveRangeCall>(&request)) {
     return is_local(removal->options.r, bucket.r_sites) ||
@@ -68,8 +70,10 @@ std::optional<Target> TargetChoice::choose(const Call& call, const Bucket& bucke
   std::optional<Target> best;
   std::tuple<int, bool, bool, int, bool, std::size_t> best_rank;
   // In a linearizable bucket, all clients prefer the owners in the same order. Changes are fastest
-  // if the same node coordinates all changes of a partition key.
-  const std::size_t first = bucket.is_linearizable() ? 0 : random.below(owners.size());
+  // if the same node coordinates all changes of a partition key. Two writes with prechecks cannot
+  // both pass at the same node.
+  const bool is_in_order = bucket.is_linearizable() || call.has_precheck();
+  const std::size_t first = is_in_order ? 0 : random.below(owners.size());
   for (std::size_t i = 0; i < owners.size(); ++i) {
     const NodeId owner = owners[(first + i) % owners.size()];
     const Ring::Node* node = ring.node(owner);
@@ -89,15 +93,14 @@ std::optional<Target> TargetChoice::choose(const Call& call, const Bucket& bucke
     const int by_site = options.may_leave_site ? (is_spent ? INT_MAX : distance) : 0;
     // A slow owner gets its turn when the others have had theirs.
     const bool is_put_off = node->is_slow && (was_asked || call.asked.size() + 1 < owners.size());
-    const std::tuple rank{by_site,    doubt == NodeHealth::doubt_most,
-                          is_put_off, doubt,
-                          was_asked,  bucket.is_linearizable() ? i : prospect.load};
+    const std::tuple rank{by_site,   doubt == NodeHealth::doubt_most, is_put_off, doubt,
+                          was_asked, is_in_order ? i : prospect.load};
     if (best && rank >= best_rank) continue;
     best = target;
     best_rank = rank;
   }
   const bool is_hopeless = !best || std::get<1>(best_rank);
-  if (!is_hopeless || !bucket.sloppy) return best;
+  if (!is_hopeless || !bucket.sloppy || call.has_precheck()) return best;
   // A fallback cannot serve a session, but it may have the version that `at_least` names.
   const auto* get = std::get_if<GetCall>(&call.request);
   if (get != nullptr ? static_cast<bool>(get->options.session) : has_floors(call)) return best;

@@ -40,18 +40,12 @@ Result<void> append_line(Client& client, const std::string& key, const std::stri
 }
 
 Result<bool> transfer(Client& client, const std::string& from, const std::string& to, int amount) {
-  for (;;) {
-    const auto read = client.transact({.bucket = "locks", .steps = {{from, Change::read("")}}});
-    if (!read) return std::unexpected(read.error());
-    const Found& balance = read->records[0];
-    if (!balance.is_present || std::stoll(balance.value) < amount) return false;
-    const auto unchanged = Condition::revision(balance.revision);
-    const auto done = client.transact({.bucket = "locks",
-                                       .steps = {{from, Change::add("", -amount).when(unchanged)},
-                                                 {to, Change::add("", amount)}}});
-    if (!done) return std::unexpected(done.error());
-    if (done->is_applied) return true;
-  }
+  const auto is_covered = Condition::at_least(amount);
+  const auto done = client.transact({.bucket = "locks",
+                                     .steps = {{from, Change::add("", -amount).when(is_covered)},
+                                               {to, Change::add("", amount)}}});
+  if (!done) return std::unexpected(done.error());
+  return done->is_applied;
 }
 
 Result<void> show_balances(Client& client, const std::string& one, const std::string& other) {

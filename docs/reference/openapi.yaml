@@ -124,6 +124,7 @@ paths:
           in: header
           description: The value expires at this time, in milliseconds since 1970. It counts instead of `ttl_ms`. A number from 10^9 to 10^11 is refused, because it can only be meant in seconds.
           schema: {type: integer, format: int64, minimum: 1}
+        - $ref: "#/components/parameters/write_precheck"
       requestBody:
         content:
           application/octet-stream: {schema: {type: string, format: binary}}
@@ -139,6 +140,7 @@ paths:
         - $ref: "#/components/parameters/if_none_match"
         - $ref: "#/components/parameters/w"
         - $ref: "#/components/parameters/durability"
+        - $ref: "#/components/parameters/write_precheck"
       responses:
         "204": {$ref: "#/components/responses/Written"}
         default: {$ref: "#/components/responses/Failure"}
@@ -553,6 +555,7 @@ components:
       in: header
       description: In a linearizable bucket, the record must have none of these ETags. With `*`, it must not exist.
       schema: {type: string}
+    write_precheck: {name: precheck, in: query, schema: {$ref: "#/components/schemas/Precheck"}}
 
   headers:
     Context: {required: true, schema: {$ref: "#/components/schemas/Context"}}
@@ -652,6 +655,11 @@ components:
       description: A number of owners, or a word. `local` is a majority in the site of the node that gets the request.
       oneOf: [{type: integer, format: int32, minimum: 1}, {enum: [quorum, all, local, each]}]
     TimeToLive: {type: integer, format: int64, minimum: 1, description: "In milliseconds. Without it, the bucket's default applies."}
+    Precheck:
+      description: >-
+        The write fails with `condition_failed` if a conflicting write was acknowledged before. In an eventual bucket, two writes at the same time may both pass.
+        `unchanged` needs a context: the record has a value, and nobody has written it since that read. `absent` is for a put: the record has no value.
+      enum: [unchanged, absent]
     Expiry: {type: integer, format: int64, description: Milliseconds since 1970. Absent if the value never expires.}
 
     Failure:
@@ -878,6 +886,8 @@ components:
         value: {description: A put needs it., $ref: "#/components/schemas/Bytes"}
         ttl_ms: {$ref: "#/components/schemas/TimeToLive"}
         operations: {description: A change needs them., $ref: "#/components/schemas/Operations"}
+        expires_ms: {type: integer, format: int64, minimum: 1, description: "For a put, in place of `ttl_ms`: the time of expiry, in milliseconds since 1970."}
+        precheck: {$ref: "#/components/schemas/Precheck"}
     BatchResult:
       type: object
       description: It has exactly one of these fields. The get of an absent key has a record without values.
@@ -923,14 +933,16 @@ components:
         ttl_ms: {type: integer, format: int64, minimum: 0, description: "For `put`, 0 or none means the bucket's default. `expire` needs it, and 0 means never."}
         if:
           type: object
-          description: Exactly one condition.
+          description: Exactly one condition. Only `at_least` and `at_most` can be combined.
           minProperties: 1
-          maxProperties: 1
+          maxProperties: 2
           additionalProperties: false
           properties:
             present: {type: boolean}
             revision: {description: '"0" stands for an absent record.', $ref: "#/components/schemas/Int64Input"}
             value: {$ref: "#/components/schemas/Bytes"}
+            at_least: {description: "The record has a decimal number, as for `add`, and it is at least this one. An absent record counts as 0, and any other value is an error. No earlier step may change the record.", $ref: "#/components/schemas/Int64Input"}
+            at_most: {description: "The upper bound, like `at_least`.", $ref: "#/components/schemas/Int64Input"}
     Applied:
       type: object
       required: [applied, records]
@@ -1008,6 +1020,7 @@ components:
         resolver: {enum: [siblings, lww, merge], description: Of an eventual bucket.}
         feed: {type: boolean}
         redis_database: {type: integer, format: int32, description: Present if Redis clients can select the bucket.}
+        default_ttl_ms: {type: integer, format: int64, description: "The bucket's default time to live in milliseconds, or 0 if it has none. The list of buckets lacks this field."}
     Node:
       type: object
       required: [id, self, state, site, address]

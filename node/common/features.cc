@@ -79,6 +79,8 @@ constexpr auto feature_rows = std::to_array<FeatureRow>({
      [](const EpochContents& e) { return e.rates != Rates(); }},
     {wire::typed_indexes_feature, "indexes with types, exact long integers and null",
      [](const EpochContents& e) { return has_exact_indexes(e.buckets); }},
+    {wire::conditions_feature, "indexes in linearizable buckets",
+     [](const EpochContents& e) { return has_linearizable_indexes(e.buckets); }},
 });
 static_assert(wire::own_features ==
               std::accumulate(feature_rows.begin(), feature_rows.end(), std::uint64_t{0},

@@ -40,7 +40,7 @@ void Coordinator::put(const Request& request, BytesView key, const wire::Put& pu
                           .placement = request.placement,
                           .key = key,
                           .put = put};
-  const bool may_read = request.bucket.is_merging() ||
+  const bool may_read = request.bucket.is_merging() || put.precheck != wire::Precheck::none ||
                         (request.bucket.resolver == Resolver::lww && !put.session.empty());
   may_read ? reading_puts_.start(start, now) : puts_.start(start, now);
 }

@@ -10,6 +10,7 @@ namespace {
 
 /// A client that asks for a weaker write wants it to succeed with fewer owners. So must its read.
 wire::Quorum r_before(const wire::Put& put, const Bucket& bucket) {
+  if (put.precheck != wire::Precheck::none) return put.r;  // it promises more than its write
   if (!bucket.is_merging() || is_planted("change reads one")) return {1};
   if (put.r != wire::Quorum() || put.w == wire::Quorum()) return put.r;
   if (put.w.count == wire::Quorum::local) return put.w;
@@ -21,8 +22,9 @@ wire::Quorum r_before(const wire::Put& put, const Bucket& bucket) {
 
 void ReadingPuts::start(const Puts::Start& start, const Now& now) {
   const bool is_known = !start.put.id.is_zero() && puts_.remembers(start.put.id, now.time);
+  const bool has_precheck = start.put.precheck != wire::Precheck::none;
   if (is_known || start.bucket.is_staging() ||
-      (!start.bucket.is_merging() && has_all_floors(start, now))) {
+      (!start.bucket.is_merging() && !has_precheck && has_all_floors(start, now))) {
     return puts_.start(start, now);
   }
   if (start.put.is_change && start.put.is_retry && !is_planted("retry runs again")) {

@@ -9,7 +9,8 @@ namespace coterie::coordinator {
 
 /// Runs the writes that first read their key, and then go on as ordinary puts. In a merging bucket,
 /// a write must remove, check and count what earlier writes have left on other owners. Under last
-/// write wins, a session's write must get a timestamp above all that the session has seen.
+/// write wins, a session's write must get a timestamp above all that the session has seen. A
+/// precheck must find the writes that other owners have acknowledged.
 class ReadingPuts final : public Gets::Follower {
  public:
   ReadingPuts(Parts& parts, Puts& puts, Gets& gets) : parts_(parts), puts_(puts), gets_(gets) {}

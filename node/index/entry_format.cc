@@ -5,6 +5,7 @@
 
 #include "base/codec.h"
 #include "base/hash.h"
+#include "base/limits.h"
 
 namespace coterie::index {
 namespace {
@@ -79,6 +80,24 @@ std::optional<std::uint64_t> index_of_entry(BytesView key) {
   if (key.size() < prefix_bytes) return std::nullopt;
   const std::uint64_t index = ByteReader(key.substr(1)).u64_sorted();
   return key.starts_with(prefix_of(index, Section::entries)) ? std::optional(index) : std::nullopt;
+}
+
+Section section_of(BytesView key) {
+  return Section{key.size() < prefix_bytes ? '\0' : key[prefix_bytes - 1]};
+}
+
+BytesView register_of(BytesView stored_key) {
+  ByteReader reader(stored_key);
+  (void)reader.raw(key_head_bytes);
+  return stored_key.substr(0, key_overhead_bytes + reader.u16_sorted());
+}
+
+std::optional<KeyParts> parts_of_record(BytesView stored_key) {
+  const BytesView head = register_of(stored_key);
+  auto parts = decode_key(head);
+  if (!parts || stored_key.size() - head.size() > limits::key_bytes) return std::nullopt;
+  parts->sort_key = stored_key.substr(head.size());
+  return *parts;
 }
 
 Bytes entry_value_of(BytesView stored_key, std::uint64_t expires_ms) {

@@ -18,6 +18,7 @@ enum class Section : char {
   entries = 'e',  ///< term | tail -> the record's key, and its expiry
   secret = 'k',   ///< the key of the terms' hashes
   lists = 'l',    ///< stored key -> the terms of a large record
+  marks = 'm',    ///< a lock's holder | its revision | tail -> the key of the locked register
   wide = 'w',     ///< tail -> the key of a record that each query must read
 };
 
@@ -28,6 +29,15 @@ enum class Section : char {
 inline constexpr std::size_t prefix_bytes = 10;
 /// Returns the index's id if the key lies in Section::entries.
 [[nodiscard]] std::optional<std::uint64_t> index_of_entry(BytesView key);
+
+/// Returns Section{} if the key is too short.
+[[nodiscard]] Section section_of(BytesView key);
+
+/// Splits the key that an entry names. In a linearizable bucket, that is the register's key and
+/// then the sort key, which together may be too long for decode_key().
+[[nodiscard]] std::optional<KeyParts> parts_of_record(BytesView stored_key);
+/// Returns the key of the register that a record or a page belongs to.
+[[nodiscard]] BytesView register_of(BytesView stored_key);
 
 /// Returns the value of a record's entries. `expires_ms` is as in Terms.
 [[nodiscard]] Bytes entry_value_of(BytesView stored_key, std::uint64_t expires_ms);

@@ -13,12 +13,16 @@ namespace {
 /// A term in the list of a later field begins with this byte plus the field's place.
 constexpr unsigned char first_list_byte = 16;
 
-/// Returns the different values that a field has in all rows.
+/// Returns the distinct values of a field, from all rows.
 std::vector<Bytes> all_values_of(const FieldValues& values, std::size_t field) {
-  std::vector<Bytes> all = values.common.at(field);
+  std::vector<Bytes> all;
+  bool needs_common = values.elements.empty();
   for (const FieldValues::Row& row : values.elements) {
+    needs_common = needs_common || row.at(field).empty();
     all.insert(all.end(), row.at(field).begin(), row.at(field).end());
   }
+  const std::vector<Bytes>& common = values.common.at(field);
+  if (needs_common) all.insert(all.end(), common.begin(), common.end());
   make_set(all);
   return all;
 }

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <array>
+#include <memory>
 #include <utility>
 
+#include "base/planted.h"
 #include "storage/counts/shard_counts.h"
 #include "storage/records/record.h"
 #include "storage/walker.h"
@@ -31,8 +33,14 @@ bool reads_records(Phase phase) {
   return phase == Phase::building || phase == Phase::rewriting;
 }
 
-Section section_of(BytesView key) {
-  return Section{key.size() < prefix_bytes ? '\0' : key[prefix_bytes - 1]};
+Result<bool> has_part_of_register(const Store& store, BytesView key) {
+  bool is_found = false;
+  const auto done = store.scan(Space::records, key, end_of_prefix(key), [&](BytesView, BytesView) {
+    is_found = true;
+    return false;
+  });
+  if (!done) return std::unexpected(done.error());
+  return is_found;
 }
 
 }  // namespace
@@ -46,6 +54,9 @@ KeptIndex* IndexSteps::next_index() const {
   KeptIndex* next = nullptr;
   for (auto& [id, index] : parts_.indexes.kept()) {
     if (index.progress.phase == Phase::ready) continue;
+    const bool waits_for_eraser =
+        index.is_built() && index.watch != nullptr && index.watch->is_crowded();
+    if (waits_for_eraser) continue;
     if (next == nullptr || place(index) < place(*next)) next = &index;
   }
   return next;
@@ -64,7 +75,9 @@ Wanted IndexSteps::range_of_step(const KeptIndex& index) const {
   }
   const ShardCounts* counts = parts_.store.counts();
   const auto is_barren = [&](PartitionId partition) {
-    return counts != nullptr && !counts->may_have_values(partition, progress.bucket);
+    // The counts know nothing of locks, or of the pages that a root hides.
+    return counts != nullptr && index.watch == nullptr &&
+           !counts->may_have_values(partition, progress.bucket);
   };
   PartitionId first = partition_of_key(progress.next_key, partitions_);
   while (first.value + 1 < partitions_ && is_barren(first)) ++first.value;
@@ -79,7 +92,8 @@ Result<IndexSteps::Batch> IndexSteps::read_batch(const KeptIndex& index) const {
   const auto visit = [&](BytesView key, BytesView value) {
     if (reads_records(progress.phase) && bucket_of_key(key) != progress.bucket) return Visit::go_on;
     if (progress.phase == Phase::weeding) {
-      if (section_of(key) == Section::secret) return Visit::go_on;
+      if (section_of(key) == Section::secret || section_of(key) == Section::marks)
+        return Visit::go_on;
       out.records.push_back(section_of(key) == Section::lists
                                 ? Bytes(key.substr(prefix_bytes))
                                 : key_in_entry(key, value, progress.bucket).value_or(""));
@@ -106,6 +120,8 @@ std::vector<Wanted> IndexSteps::wanted_records() {
   auto batch = read_batch(*index);
   if (!batch) return out;
   for (Bytes& key : index->progress.phase == Phase::weeding ? batch->records : batch->keys) {
+    if (index->watch != nullptr && index->progress.phase == Phase::weeding)
+      key.resize(register_of(key).size());
     if (!key.empty()) out.push_back({.key = std::move(key)});
   }
   return out;
@@ -175,6 +191,65 @@ Result<void> IndexSteps::weed(const KeptIndex& index, Batch& batch, std::vector<
   return {};
 }
 
+Result<void> IndexSteps::list_pages(KeptIndex& index, Batch& batch, std::vector<Write>& out) {
+  StoredPages& stored = parts_.indexes.pages();
+  const std::size_t most_read = stored.bytes_read() + limits::scan_page_bytes;
+  for (const Bytes& key : batch.keys) {
+    if (out.size() >= limits::index_step_entries ||
+        stored.bytes_read() + bytes_read_ >= most_read) {
+      batch.next_key = key;
+      break;
+    }
+    const auto page = parts_.store.get(Space::records, key);
+    if (!page) return std::unexpected(page.error());
+    if (!*page) continue;
+    if (auto sound = check_register(key, **page); !sound) {
+      parts_.on_damage(key);
+      // The build cannot name the records of this page, so it waits for the repair.
+      if (!index.is_built() && !is_planted("build passes damage"))
+        return std::unexpected(sound.error());
+    }
+    bytes_read_ += (*page)->size();
+    const PageWrite found{
+        .key = key, .before = {}, .after = **page, .reason = PageWrite::Reason::build};
+    const RegisterDraft& draft = drafts_.emplace_back(std::move(
+        draft_register(found, stored, std::array{&index}, parts_.indexes.reader()).front()));
+    draft.add_writes(out);
+    index.progress.passed += draft.change;
+  }
+  std::ranges::sort(out, {}, &Write::key);
+  out.erase(std::ranges::unique(out, {}, &Write::key).begin(), out.end());
+  return {};
+}
+
+Result<void> IndexSteps::weed_registers(KeptIndex& index, Batch& batch, std::vector<Write>& out) {
+  StoredPages& stored = parts_.indexes.pages();
+  const std::size_t most_read = stored.bytes_read() + limits::scan_page_bytes;
+  for (std::size_t i = 0; i < batch.keys.size(); ++i) {
+    const Bytes& key = batch.keys[i];
+    const BytesView record = batch.records[i];
+    if (stored.bytes_read() + bytes_read_ >= most_read) {
+      batch.next_key = key;
+      break;
+    }
+    const BytesView root = register_of(record);
+    const auto value =
+        record.empty() ? std::nullopt : own_value(root, record.substr(root.size()), stored);
+    const auto needed = entries_for(index, record, value, parts_.indexes.reader());
+    bytes_read_ += needed.size() * term_cost_bytes;
+    if (std::ranges::binary_search(needed, key)) continue;
+    // A copy without any part of the register has no vote that the entry could stand for.
+    const Result<bool> is_here = record.empty() ? false : has_part_of_register(parts_.store, root);
+    if (!is_here) return std::unexpected(is_here.error());
+    if (*is_here) {
+      index.watch->suspect(record, key);
+    } else {
+      out.push_back({.space = Space::hints, .key = key});
+    }
+  }
+  return {};
+}
+
 void IndexSteps::end_phase(KeptIndex& index, std::vector<Write>& out) const {
   Progress& progress = index.progress;
   if (reads_records(progress.phase)) progress.counts = progress.passed;
@@ -186,6 +261,8 @@ void IndexSteps::end_phase(KeptIndex& index, std::vector<Write>& out) const {
   }
   if (progress.is_dropped) return;
   progress.phase = Phase::building;
+  parts_.indexes.pages().forget_root();  // the index has not followed the writes
+  if (index.bucket->is_linearizable()) index.watch = std::make_shared<RegisterWatch>();
   index.secret.clear();
   if (index.definition->form != TermForm::hashed) return;
   std::array<unsigned char, secret_bytes> secret{};
@@ -210,8 +287,12 @@ Result<void> IndexSteps::step() {
   std::vector<Write> writes;
   Result<void> done;
   bytes_read_ = 0;
+  drafts_.clear();
   if (phase == Phase::erasing) {
     for (Bytes& key : batch->keys) writes.push_back({.space = Space::hints, .key = std::move(key)});
+  } else if (next.watch != nullptr) {
+    done = reads_records(phase) ? list_pages(next, *batch, writes)
+                                : weed_registers(next, *batch, writes);
   } else {
     done = reads_records(phase) ? write_entries(next, *batch, writes) : weed(next, *batch, writes);
   }
@@ -222,6 +303,7 @@ Result<void> IndexSteps::step() {
   writes.push_back(next.progress_write());
   if (is_gone) writes.back().value.reset();
   if (auto stored = parts_.store.append(writes); !stored) return std::unexpected(stored.error());
+  for (const RegisterDraft& draft : drafts_) draft.confirm(next);
   next.is_unsaved = false;
   next.unsaved_bytes = 0;
   *index = next;

@@ -50,12 +50,17 @@ class IndexSteps {
                                        std::optional<std::uint64_t>& listed_version);
   [[nodiscard]] Result<void> write_entries(KeptIndex& index, Batch& batch, std::vector<Write>& out);
   [[nodiscard]] Result<void> weed(const KeptIndex& index, Batch& batch, std::vector<Write>& out);
+  [[nodiscard]] Result<void> list_pages(KeptIndex& index, Batch& batch, std::vector<Write>& out);
+  [[nodiscard]] Result<void> weed_registers(KeptIndex& index, Batch& batch,
+                                            std::vector<Write>& out);
   void end_phase(KeptIndex& index, std::vector<Write>& out) const;
 
   Parts parts_;
   std::uint32_t partitions_ = 1;
   std::uint64_t turns_ = 0;
-  std::size_t bytes_read_ = 0;  // in the current step
+  // These two belong to the current step.
+  std::size_t bytes_read_ = 0;
+  std::vector<RegisterDraft> drafts_;
 };
 
 }  // namespace coterie::index

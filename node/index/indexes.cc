@@ -92,6 +92,10 @@ void Indexes::adopt(const Bucket& bucket, const Index& definition) {
   index.progress.name = definition.name + " of the bucket " + bucket.name;
   index.progress.is_dropped = false;
   index.is_unsaved = index.is_unsaved || index.progress != before;
+  if (bucket.is_linearizable() && index.watch == nullptr &&
+      index.progress.phase != Phase::erasing && !begin_watch(index, store_)) {
+    index.begin_erasing();
+  }
   if (definition.form != TermForm::hashed || !index.secret.empty() ||
       index.progress.phase == Phase::erasing) {
     return;
@@ -104,6 +108,7 @@ void Indexes::adopt(const Bucket& bucket, const Index& definition) {
 void Indexes::set_epoch(std::shared_ptr<const Epoch> epoch) {
   const bool is_first = std::exchange(epoch_, std::move(epoch)) == nullptr;
   if (is_first) load();
+  pages_.forget_root();
   of_buckets_.clear();
   for (auto& [id, index] : kept_) {
     index.bucket = nullptr;
@@ -131,6 +136,7 @@ Result<void> Indexes::check_value(BytesView key, BytesView value) {
 
 void Indexes::draft(std::span<const Write> writes, std::vector<Write>& out) {
   drafted_.clear();
+  drafted_registers_.clear();
   const std::size_t first = out.size();
   for (const Write& write : writes) {
     if (write.space != Space::records) continue;
@@ -143,7 +149,15 @@ void Indexes::draft(std::span<const Write> writes, std::vector<Write>& out) {
       following_.push_back(index);
       definitions_.push_back(index->definition);
     }
-    if (!following_.empty()) draft(write, following_, out);
+    if (following_.empty()) continue;
+    const bool is_page = following_.front()->bucket->is_linearizable();
+    is_page ? draft_page(write, following_, out) : draft(write, following_, out);
+  }
+  if (!drafted_registers_.empty() && writes.size() > 1) {
+    // A root and its page may have the same record, and a batch must not name a key twice.
+    const auto entries = std::span(out).subspan(first);
+    std::ranges::stable_sort(entries, {}, &Write::key);
+    out.resize(out.size() - std::ranges::unique(entries, {}, &Write::key).size());
   }
   // If the store accepts a record, it must also accept its entries, even when it is nearly full.
   for (Write& write : std::span(out).subspan(first)) write.frees_room = true;
@@ -201,7 +215,55 @@ void Indexes::draft(const Write& write, std::span<KeptIndex* const> indexes,
   }
 }
 
+void Indexes::draft_page(const Write& write, std::span<KeptIndex* const> indexes,
+                         std::vector<Write>& out) {
+  const bool is_promise = write.old_leaf_hash == write.new_leaf_hash && !write.replaces_damaged;
+  if (is_promise && write.value) return;
+  has_drafted_root_ = has_drafted_root_ || write.key == register_of(write.key);
+  const Bytes before = write.old_leaf_hash == 0 ? Bytes() : pages_.get(write.key);
+  const bool is_building = !std::ranges::all_of(indexes, &KeptIndex::is_built);
+  auto drafts = draft_register(
+      {.key = write.key,
+       .before = before,
+       .after = write.value ? BytesView(*write.value) : BytesView(),
+       .reason = is_building ? PageWrite::Reason::write_in_build : PageWrite::Reason::write},
+      pages_, indexes, reader_);
+  for (std::size_t i = 0; i < indexes.size(); ++i) {
+    RegisterDraft& made = drafts[i];
+    // The copy is being erased. A scrub then erases its entries, which needs no reads.
+    const bool leaves_entries = !write.value && made.change != Counts();
+    if (!write.value) {
+      std::erase_if(made.suspected,
+                    [](const auto& each) { return section_of(each.second) != Section::marks; });
+      made.added.clear();
+      // A root that is erased says nothing about the outcome of its lock.
+      if (made.erased_mark)
+        made.suspected.push_back(*std::exchange(made.erased_mark, std::nullopt));
+    }
+    made.add_writes(out);
+    if (leaves_entries && !indexes[i]->is_built()) indexes[i]->watch->has_forgotten_suspects = true;
+    // The damaged root may have had a lock.
+    if (write.replaces_damaged) {
+      for (const auto& [mark, key] : indexes[i]->watch->marks) {
+        if (key == write.key) made.suspected.emplace_back(key, mark);
+      }
+    }
+    if (made.change != Counts()) {
+      drafted_.push_back(
+          {indexes[i], made.change, write.key < indexes[i]->progress.next_key, leaves_entries});
+    }
+    drafted_registers_.push_back({indexes[i], std::move(made)});
+  }
+}
+
 void Indexes::confirm() {
+  if (std::exchange(has_drafted_root_, false)) pages_.forget_root();
+  for (const auto& [index, made] : drafted_registers_) {
+    const bool had_suspects = index->watch->suspects.waiting() > 0;
+    made.confirm(*index);
+    if (!had_suspects && !made.suspected.empty() && on_work_) on_work_();
+  }
+  drafted_registers_.clear();
   bool must_save = false;
   for (const auto& [index, change, is_passed, leaves_entries, flawed_key, flaw] : drafted_) {
     if (!flawed_key.empty()) index->note_flaw(flawed_key, flaw);
@@ -230,6 +292,7 @@ bool Indexes::may_list(PartitionId partition) const {
 }
 
 void Indexes::note_drop(PartitionId partition) {
+  pages_.forget_root();
   if (!may_list(partition)) return;
   for (const auto& [bucket, indexes] : of_buckets_) {
     if (!may_have_values(partition, bucket)) continue;
@@ -285,6 +348,15 @@ std::vector<Wanted> Indexes::wanted_by(const wire::IndexScan& scan) const {
 void Indexes::begin_scrub() {
   for (auto& [id, index] : kept_) index.begin_scrub();
   if (!kept_.empty() && on_work_) on_work_();
+}
+
+bool Indexes::has_suspects() const {
+  return std::ranges::any_of(kept_, [](const auto& entry) {
+    const KeptIndex& index = entry.second;
+    if (index.watch == nullptr) return false;
+    return index.watch->suspects.waiting() > 0 ||
+           (index.watch->has_forgotten_suspects && index.progress.phase == Phase::ready);
+  });
 }
 
 bool Indexes::save() {

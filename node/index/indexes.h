@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "node/index/kept_index.h"
+#include "node/index/register_entries.h"
 #include "node/index/term_reader.h"
 #include "ring/epoch.h"
 #include "storage/store.h"
@@ -18,7 +19,7 @@ namespace coterie::index {
 /// index_steps.h builds and erases indexes. Used by one thread.
 class Indexes {
  public:
-  Indexes(Store& store, NodeId self) : store_(store), self_(self) {}
+  Indexes(Store& store, NodeId self) : store_(store), self_(self), pages_(store) {}
 
   /// Begins and drops indexes. Call this before a record is written under the epoch. The first call
   /// must come before anything erases the store's `lost_hints_key`.
@@ -57,9 +58,12 @@ class Indexes {
   /// Returns the size of a bucket's indexes. Dropped ones do not count.
   [[nodiscard]] std::uint64_t bytes_of(BucketId bucket) const;
 
+  /// Returns true if an index has suspects that wait for a read, or for a scrub.
+  [[nodiscard]] bool has_suspects() const;
   /// Returns the indexes by their ids.
   [[nodiscard]] std::map<std::uint64_t, KeptIndex>& kept() { return kept_; }
   [[nodiscard]] TermReader& reader() { return reader_; }
+  [[nodiscard]] StoredPages& pages() { return pages_; }
 
  private:
   struct Drafted {
@@ -71,12 +75,18 @@ class Indexes {
     Flaw flaw = Flaw::none;
   };
 
+  struct DraftedRegister {
+    KeptIndex* index = nullptr;
+    RegisterDraft draft;
+  };
+
   void load();
   void adopt(const Bucket& bucket, const Index& definition);
   [[nodiscard]] bool is_blocked(const Index& definition) const {
     return encrypts_ && definition.form == TermForm::plain;
   }
   void draft(const Write& write, std::span<KeptIndex* const> indexes, std::vector<Write>& out);
+  void draft_page(const Write& write, std::span<KeptIndex* const> indexes, std::vector<Write>& out);
   [[nodiscard]] std::vector<Terms> terms_before(const Write& write,
                                                 std::span<KeptIndex* const> indexes,
                                                 bool& has_lists);
@@ -85,6 +95,8 @@ class Indexes {
 
   Store& store_;
   NodeId self_;
+  StoredPages pages_;
+  bool has_drafted_root_ = false;
   std::shared_ptr<const Epoch> epoch_;
   bool encrypts_ = false;
   std::map<std::uint64_t, KeptIndex> kept_;
@@ -92,6 +104,7 @@ class Indexes {
   std::map<BucketId, std::vector<KeptIndex*>> of_buckets_;
   TermReader reader_;
   std::vector<Drafted> drafted_;
+  std::vector<DraftedRegister> drafted_registers_;
   // These two are members, so that draft() reuses their buffers.
   std::vector<KeptIndex*> following_;
   std::vector<const Index*> definitions_;

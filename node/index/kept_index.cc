@@ -10,6 +10,7 @@
 #include "base/codec.h"
 #include "base/planted.h"
 #include "node/index/field_lists.h"
+#include "node/index/register_entries.h"
 #include "storage/walker.h"
 
 namespace coterie::index {
@@ -151,6 +152,18 @@ Result<Bytes> read_part(const KeptIndex& index, const Store& store, const wire::
   return next;
 }
 
+Result<void> read_marks(const RegisterWatch& watch, const wire::IndexScan& scan,
+                        KeptIndex::Page& out) {
+  for (const auto& [mark, key] : watch.marks) {
+    if (scan.has_token && ByteReader(key).u64_sorted() != scan.token) continue;
+    if (out.reply.marks.size() == limits::query_marks) {
+      return fail(ErrorCode::overloaded, "transactions have locked too many keys at the moment");
+    }
+    out.reply.marks.push_back({.position = {}, .key = out.bytes.emplace_back(key)});
+  }
+  return {};
+}
+
 }  // namespace
 
 bool KeptIndex::follows_writes() const {
@@ -160,6 +173,7 @@ bool KeptIndex::follows_writes() const {
 
 void KeptIndex::begin_erasing() {
   progress.phase = Phase::erasing;
+  watch.reset();
   progress.next_key.clear();
   progress.counts = progress.passed = {};
   progress.examples.clear();
@@ -212,7 +226,7 @@ Counts KeptIndex::counts_of(BytesView stored_key, const Terms& terms) const {
 }
 
 void KeptIndex::note_flaw(BytesView stored_key, Flaw flaw) {
-  const auto key = decode_key(stored_key);
+  const auto key = parts_of_record(stored_key);
   if (!key) return;
   std::erase_if(progress.examples, [&key](const Example& each) {
     return each.partition_key == key->partition_key && each.sort_key == key->sort_key;
@@ -222,6 +236,7 @@ void KeptIndex::note_flaw(BytesView stored_key, Flaw flaw) {
 }
 
 Result<void> KeptIndex::read(const Store& store, const wire::IndexScan& scan, Page& out) const {
+  if (scan.asks_for_marks) return watch == nullptr ? Result<void>() : read_marks(*watch, scan, out);
   for (const Part part : parts_of(scan)) {
     auto next = read_part(*this, store, scan, part, out);
     if (!next) return std::unexpected(next.error());
@@ -248,6 +263,7 @@ Result<void> KeptIndex::read(const Store& store, const wire::IndexScan& scan, Pa
 
 std::vector<Wanted> KeptIndex::wanted_by(const wire::IndexScan& scan) const {
   std::vector<Wanted> out;
+  if (scan.asks_for_marks) return out;
   const auto want = [&](KeyRange keys, std::size_t entries, bool descends) {
     if (keys.from >= keys.to) return;
     out.push_back({.space = Space::hints,

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -13,6 +14,8 @@ namespace coterie::index {
 
 inline constexpr std::size_t secret_bytes = 16;
 
+struct RegisterWatch;
+
 /// One index on one shard. It knows the keys of its entries, and reads them.
 struct KeptIndex {
   Progress progress;
@@ -23,6 +26,8 @@ struct KeptIndex {
   std::uint64_t turn = 0;  ///< the index with the lowest number gets the next step
   bool is_unsaved = false;
   std::int64_t unsaved_bytes = 0;  ///< the change of Counts::bytes since the progress was stored
+  /// Only in a linearizable bucket, and only while the index follows writes.
+  std::shared_ptr<RegisterWatch> watch = {};
 
   /// Returns true if each write of a record must update the entries.
   [[nodiscard]] bool follows_writes() const;

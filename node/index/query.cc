@@ -11,7 +11,7 @@
 #include "base/hash.h"
 #include "base/limits.h"
 #include "base/planted.h"
-#include "storage/records/key.h"
+#include "node/index/entry_format.h"
 
 namespace coterie::index {
 namespace {
@@ -173,7 +173,7 @@ std::size_t Query::entries_wanted() const {
 }
 
 bool Query::is_wanted_key(BytesView key) const {
-  const auto parts = decode_key(key);
+  const auto parts = parts_of_record(key);
   return parts && parts->bucket == bucket_ &&
          (partition_key_.empty() || parts->partition_key == partition_key_);
 }
@@ -417,7 +417,7 @@ void Query::advance_to(const std::optional<Bytes>& bound) {
 wire::FindReply Query::page() {
   wire::FindReply out{.count = count_};
   for (const Match& match : results_) {
-    const KeyParts key = decode_key(match.key).value();
+    const KeyParts key = parts_of_record(match.key).value();
     wire::ScanEntry& entry = out.entries.emplace_back(wire::ScanEntry{
         .partition_key = key.partition_key, .sort_key = key.sort_key, .context = match.context});
     std::size_t at = 0;

@@ -11,6 +11,9 @@
 namespace coterie::index {
 namespace {
 
+/// Each owner makes the entries of a batch in one event.
+constexpr std::size_t batch_entry_bytes_most = 8U << 20;
+
 /// Returns the first field of a member of a set, or of a text field of a map.
 FieldValues values_of(const merging::Element& element, const Index& index) {
   const std::string& field = index.fields.front();
@@ -170,6 +173,13 @@ std::vector<Terms> TermReader::terms_of(const Record& record, const Bucket& buck
   return out;
 }
 
+std::vector<Terms> TermReader::terms_of_text(BytesView text, const Bucket& bucket,
+                                             std::span<const Index* const> indexes) {
+  Record record;
+  record.siblings.push_back({.value = text});
+  return terms_of(record, bucket, indexes);
+}
+
 FieldValues TermReader::fields_of(const wire::SiblingView& value, const Index& index) {
   FieldValues out;
   if (value.type == wire::ValueType::text) {
@@ -216,6 +226,21 @@ std::size_t TermReader::entry_bytes(BytesView text, const Bucket& bucket) {
   }
   json_.release();
   return bytes;
+}
+
+Result<void> TermReader::check_batch(const wire::Batch& batch, const Bucket& bucket) {
+  std::size_t bytes = 0;
+  for (const wire::Step& step : batch.steps) {
+    if (step.action != wire::Action::put || !step.value.contains('[')) continue;
+    if (auto fits = check_value(step.value, bucket); !fits) return fits;
+    if (batch.steps.size() > 1) bytes += entry_bytes(step.value, bucket);
+    if (bytes <= batch_entry_bytes_most) continue;
+    return fail(ErrorCode::too_large,
+                "the values with arrays would need more than " +
+                    std::to_string(batch_entry_bytes_most >> 20) +
+                    " MiB of index entries; write them in several transactions");
+  }
+  return {};
 }
 
 Result<void> TermReader::check_value(BytesView value, const Bucket& bucket) {

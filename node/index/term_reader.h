@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "base/wire/batch.h"
 #include "base/wire/messages.h"
 #include "node/index/field_values.h"
 #include "node/index/json_fields.h"
@@ -40,10 +41,15 @@ class TermReader {
   /// the siblings that a get would hide, because a merge with another copy may uncover them.
   [[nodiscard]] std::vector<Terms> terms_of(const Record& record, const Bucket& bucket,
                                             std::span<const Index* const> indexes);
+  /// The same for the value of a record in a linearizable bucket. Its entries have no expiry.
+  [[nodiscard]] std::vector<Terms> terms_of_text(BytesView text, const Bucket& bucket,
+                                                 std::span<const Index* const> indexes);
   /// Returns the fields of a value that a get has returned.
   [[nodiscard]] FieldValues fields_of(const wire::SiblingView& value, const Index& index);
   /// Checks that a new value does not have too many terms. Errors: too_large.
   [[nodiscard]] Result<void> check_value(BytesView value, const Bucket& bucket);
+  /// Checks each value that a batch puts, and the size of all their entries. Errors: too_large.
+  [[nodiscard]] Result<void> check_batch(const wire::Batch& batch, const Bucket& bucket);
   /// Estimates the size of a record's entries in all indexes of its bucket.
   [[nodiscard]] std::size_t entry_bytes(const Record& record, const Bucket& bucket);
   /// Estimates that size for a record that has only this text.

@@ -5,12 +5,14 @@
 #include <charconv>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
 #include "base/limits.h"
 #include "base/planted.h"
 #include "base/wire/batch.h"
+#include "base/wire/inspect.h"
 #include "node/registers/backup.h"
 #include "node/registers/flush.h"
 #include "node/registers/ranges.h"
@@ -27,7 +29,28 @@ wire::StepResult result_of(const std::optional<RegisterEntry>& entry) {
           .value = entry->value};
 }
 
-bool holds(const wire::Step& step, const std::optional<RegisterEntry>& entry) {
+/// Returns 0 for an absent record, and nullopt if the value is no decimal integer of 64 bits.
+std::optional<std::int64_t> number_in(const std::optional<RegisterEntry>& entry) {
+  if (!entry) return 0;
+  std::int64_t number = 0;
+  const char* end = entry->value.data() + entry->value.size();
+  const auto read = std::from_chars(entry->value.data(), end, number);
+  return read.ec == std::errc() && read.ptr == end ? std::optional(number) : std::nullopt;
+}
+
+Result<bool> is_within(BytesView encoded, const std::optional<RegisterEntry>& entry) {
+  const auto number = number_in(entry);
+  if (!number) {
+    return fail(ErrorCode::invalid_argument,
+                "the value is not a whole number of at most 64 bits, so it cannot be compared with "
+                "a bound; keep the number in a record of its own, without spaces or a line end");
+  }
+  const auto bounds = wire::decode_bounds(encoded);
+  if (!bounds) return std::unexpected(bounds.error());
+  return bounds->at_least <= *number && *number <= bounds->at_most;
+}
+
+Result<bool> holds(const wire::Step& step, const std::optional<RegisterEntry>& entry) {
   switch (step.condition) {
     case wire::Condition::none:
       return true;
@@ -39,24 +62,22 @@ bool holds(const wire::Step& step, const std::optional<RegisterEntry>& entry) {
       return (entry ? entry->revision : 0) == step.revision;
     case wire::Condition::value:
       return entry && (entry->value == step.expected || is_planted("any value matches"));
+    case wire::Condition::bounds:
+      return is_within(step.expected, entry);
   }
   return false;
 }
 
 Result<std::string> sum(const std::optional<RegisterEntry>& entry, std::int64_t amount) {
-  std::int64_t number = 0;
-  if (entry) {
-    const char* end = entry->value.data() + entry->value.size();
-    const auto read = std::from_chars(entry->value.data(), end, number);
-    if (read.ec != std::errc() || read.ptr != end) {
-      return fail(ErrorCode::invalid_argument,
-                  "the value is not a whole number of at most 64 bits, so nothing can be added");
-    }
+  auto number = number_in(entry);
+  if (!number) {
+    return fail(ErrorCode::invalid_argument,
+                "the value is not a whole number of at most 64 bits, so nothing can be added");
   }
-  if (__builtin_add_overflow(number, amount, &number)) {
+  if (__builtin_add_overflow(*number, amount, &*number)) {
     return fail(ErrorCode::invalid_argument, "the sum does not fit in 64 bits");
   }
-  return std::to_string(number);
+  return std::to_string(*number);
 }
 
 std::uint64_t expiry(const Draft& draft, std::uint64_t time_to_live_ms) {
@@ -139,13 +160,42 @@ Result<Bytes> encode_bounded(const wire::BatchReply& reply) {
                                         std::to_string(limits::register_change_bytes) + " bytes");
 }
 
+/// Refuses bounds on a record that an earlier step changes. All conditions are checked before the
+/// first action, so two steps that each take one would both pass on a stock of 1.
+template <class DraftOf>
+Result<void> check_bounds_come_first(const std::vector<wire::Step>& steps,
+                                     const DraftOf& draft_of) {
+  if (std::ranges::count(steps, wire::Condition::bounds, &wire::Step::condition) == 0) return {};
+  std::set<const Draft*> cleared;
+  std::set<std::pair<const Draft*, BytesView>> changed;
+  for (std::size_t i = 0; i < steps.size(); ++i) {
+    const wire::Step& step = steps[i];
+    const Draft* draft = &draft_of(i);
+    if (step.condition == wire::Condition::bounds &&
+        (cleared.contains(draft) || changed.contains({draft, step.sort_key}))) {
+      return fail(ErrorCode::invalid_argument,
+                  "step " + std::to_string(i) +
+                      " (counted from 0) has a bound on a record that an earlier step changes, but "
+                      "all conditions are checked before the first change; combine the two steps");
+    }
+    if (step.action == wire::Action::clear) cleared.insert(draft);
+    if (step.action != wire::Action::read) changed.insert({draft, step.sort_key});
+  }
+  return {};
+}
+
 /// Runs steps as one change. `draft_of` returns the register of the step with this index.
 template <class DraftOf>
 Result<Bytes> run_steps(const std::vector<wire::Step>& steps, const DraftOf& draft_of) {
+  if (auto fine = check_bounds_come_first(steps, draft_of); !fine) {
+    return std::unexpected(fine.error());
+  }
   wire::BatchReply reply{.is_applied = true};
   for (std::uint32_t i = 0; i < steps.size(); ++i) {
     const auto entry = record_of(draft_of(i), steps[i]);
-    if (reply.is_applied && !holds(steps[i], entry)) {
+    const Result<bool> passes = reply.is_applied ? holds(steps[i], entry) : true;
+    if (!passes) return std::unexpected(passes.error());
+    if (!*passes) {
       reply.is_applied = false;
       reply.failed = i;
     }
@@ -218,6 +268,10 @@ const Function* find_function(std::string_view name, std::span<const Function> m
                .needs_transactions = true,
                .right = of_steps,
                .form = Function::Form::transact},
+      Function{.name = wire::inspect_function,
+               .run = run_batch,
+               .only_reads = batch_only_reads,
+               .pacing = Function::Pacing::unseen},
       Function{.name = "range",
                .run = run_range,
                .only_reads = always,

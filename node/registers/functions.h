@@ -54,7 +54,7 @@ struct Function {
   enum class Pacing : std::uint8_t {
     paced,    ///< its lookups count as uses, and its changes wait while eviction is behind
     unpaced,  ///< it never waits, because its transaction holds locks
-    unseen,   ///< it is a part of eviction, so its lookups are no uses
+    unseen,   ///< it is background work, so its lookups are no uses
   };
   Pacing pacing = Pacing::paced;
 };

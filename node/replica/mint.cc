@@ -12,6 +12,7 @@
 #include "base/wire/write_window.h"
 #include "node/replica/attempts.h"
 #include "node/replica/merging_mint.h"
+#include "node/replica/precheck.h"
 #include "node/replica/purge.h"
 #include "storage/counts/weight.h"
 #include "storage/records/aliases.h"
@@ -225,6 +226,11 @@ Result<Minted> mint_over(PartitionCopy& copy, HybridClock& clock, BytesView key,
   }
   const Result<Attempt> attempt = judge_attempt(before, request, repeated_at(*context, request));
   if (!attempt) return std::unexpected(attempt.error());
+  if (auto passed = run_precheck(before, context->seen, request); !passed) {
+    return std::unexpected(passed.error());
+  }
+  // Expired values would otherwise stay as siblings.
+  if (request.precheck == wire::Precheck::absent) context->seen.join(seen_by_reader(before));
   // These attempts take the place of earlier ones that are here.
   if (*attempt == Attempt::repetition || *attempt == Attempt::replacement) {
     add_traces(context->seen, *attempt, request);

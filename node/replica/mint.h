@@ -46,6 +46,7 @@ struct MintRequest {
   bool must_not_run = false;
   /// The copy may have purged the traces of writes with a stamp up to this one.
   Timestamp forgotten = {};
+  wire::Precheck precheck = wire::Precheck::none;
 };
 
 struct Minted {
@@ -89,7 +90,7 @@ struct Minted {
 /// - refused: only for a delete with wire::exact_context_mark.
 /// - wrong_type, overflow: only in a merging bucket.
 /// - expired: the put has missed its window (base/wire/write_window.h).
-/// - those of judge_attempt().
+/// - those of judge_attempt() and run_precheck().
 /// - corrupt: the local record is damaged. The caller must report it, give the copy a new actor,
 ///   and answer `unsure` for this record from now on.
 [[nodiscard]] Result<Minted> mint(PartitionCopy& copy, HybridClock& clock, BytesView key,

@@ -10,6 +10,7 @@
 #include "base/wire/merging.h"
 #include "base/wire/messages.h"
 #include "base/wire/messages_registers.h"
+#include "base/wire/precheck.h"
 #include "node/registers/functions.h"
 #include "ring/bucket.h"
 #include "storage/records/record_roles.h"
@@ -26,6 +27,7 @@ namespace coterie::service {
 /// Checks that a put suits its bucket, and that no value in it exceeds `value_bytes`.
 [[nodiscard]] inline Result<void> check_put(const wire::Put& put, const Bucket& bucket,
                                             std::size_t value_bytes) {
+  if (auto fine = wire::check_precheck(put, bucket.resolver); !fine) return fine;
   std::size_t largest = put.value.size();
   if (put.is_change) {
     if (!bucket.is_merging()) {

@@ -20,7 +20,7 @@ void send_write(const RecordWrites& writes, wire::Put put, bool has_read,
                 LocalClient::Then<wire::PutReply> then) {
   const SessionStep step = step_for(writes, put.key);
   put.session = step.demand();
-  if (!writes.bucket.is_merging()) put.r = {};
+  if (!writes.bucket.is_merging() && put.precheck == wire::Precheck::none) put.r = {};
   auto take = [step, done = std::move(then)](const Result<wire::PutReply>& reply) mutable {
     if (auto taken = step.take(reply); !taken) return done(std::unexpected(taken.error()));
     done(reply);
@@ -77,7 +77,9 @@ void RecordWrites::without_context(wire::Put put, LocalClient::Then<wire::PutRep
     put.is_change = true;
   }
   // The coordinator of a merging bucket reads by itself, and with `lww` a later value wins anyway.
-  if (bucket.is_merging() || (bucket.resolver == Resolver::lww && !put.is_delete)) {
+  // A put with the precheck `absent` has nothing to replace.
+  if (bucket.is_merging() || (bucket.resolver == Resolver::lww && !put.is_delete) ||
+      put.precheck != wire::Precheck::none) {
     return send_write(*this, put, false, std::move(then));
   }
   read_and_replace(*this, put, std::move(then));

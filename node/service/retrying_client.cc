@@ -37,7 +37,9 @@ Duration extra_time_of(const LocalClient::Call& call) {
 
 bool runs_only_once(const AnyRequest& request) {
   const auto* put = std::get_if<wire::Put>(&request);
-  if (put == nullptr || !put->is_change) return false;
+  if (put == nullptr) return false;
+  // A repetition would take the value of its first attempt for a conflict.
+  if (!put->is_change) return put->precheck != wire::Precheck::none;
   const auto change = merging::decode_change(put->value);
   return !change || !merging::is_repeatable(*change);
 }

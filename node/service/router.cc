@@ -1,13 +1,21 @@
 #include "node/service/router.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <variant>
 
+#include "base/check.h"
 #include "base/wire/error_texts.h"
-#include "base/wire/feature_bits.h"
 #include "node/registers/transactions/rpcs.h"
 
 namespace coterie::service {
+namespace {
+
+bool is_known_member(const RingView& view, const PeerView& peer) {
+  return peer.meta.shards != 0 && view.epoch->member(peer.node) != nullptr;
+}
+
+}  // namespace
 
 Result<Router::Place> Router::find(const wire::Key& key, wire::Sloppy sloppy, Counted counted,
                                    BucketKind kind) const {
@@ -28,7 +36,7 @@ Result<Router::Place> Router::find(const wire::Key& key, wire::Sloppy sloppy, Co
     }
     return std::unexpected(
         wire::error_with(ErrorReason::needs_linearizable,
-                         "; conditions, counters and locks need a linearizable one"));
+                         "; conditions, bounds, transactions and locks need a linearizable one"));
   }
   if (counted.of_bucket == Counted().of_bucket && counted.asked == wire::Quorum()) {
     if (auto fine = parts_.quorums.check_read(*bucket); !fine) return std::unexpected(fine.error());
@@ -45,6 +53,23 @@ Result<Router::Place> Router::find(const wire::Key& key, wire::Sloppy sloppy, Co
                .asked = {.partition = epoch.partition(token),
                          .is_sloppy = bucket->sloppy && sloppy != wire::Sloppy::no && !counts_sites,
                          .is_local = is_local && !counted.is_for_feed}};
+}
+
+Result<Router::Place> Router::find(const wire::Put& put, bool is_from_port) const {
+  const bool has_precheck = put.precheck != wire::Precheck::none;
+  auto place = find(put.key, has_precheck ? wire::Sloppy::no : put.sloppy,
+                    {put.w, &transition::Quorums::w_sites});
+  if (place) place->asked.is_put = true;
+  if (!place || !has_precheck) return place;
+  if (!do_members_know(wire::conditions_feature)) {
+    return fail(ErrorCode::refused, upgrade_advice(wire::conditions_feature, "prechecks"));
+  }
+  auto read = find(put.key, wire::Sloppy::no, {.asked = put.r});
+  if (!read) return read;
+  place->asked.is_local |= read->asked.is_local;
+  // A client of the native port chooses the owner itself.
+  place->wants_first_owner = is_from_port && !place->asked.is_local;
+  return place;
 }
 
 template <class Request>
@@ -83,10 +108,19 @@ template Result<void> Router::prepare_forward(Place&, wire::Apply&);
 
 void Router::set_view(std::shared_ptr<const RingView> view) {
   view_ = std::move(view);
-  are_names_known_ = std::ranges::none_of(view_->peers, [this](const PeerView& peer) {
-    return peer.meta.shards != 0 && (peer.meta.features & wire::write_names_feature) == 0 &&
-           view_->epoch->member(peer.node) != nullptr;
+  features_of_members_ = wire::own_features;
+  for (const PeerView& peer : view_->peers) {
+    if (is_known_member(*view_, peer)) features_of_members_ &= peer.meta.features;
+  }
+}
+
+std::string Router::upgrade_advice(std::uint64_t feature, std::string_view requests) const {
+  const auto old = std::ranges::find_if(view_->peers, [&](const PeerView& peer) {
+    return is_known_member(*view_, peer) && (peer.meta.features & feature) == 0;
   });
+  check(old != view_->peers.end(), "a member lacks the feature");
+  return std::string(requests) + " need a newer version on all nodes; the node " +
+         short_name(old->node) + " still runs " + old->meta.build;
 }
 
 bool Router::stays_here(const Bucket& bucket, BytesView partition_key) const {

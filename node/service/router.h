@@ -1,11 +1,15 @@
 #pragma once
 
+#include <cstdint>
 #include <memory>
+#include <string>
+#include <string_view>
 #include <type_traits>
 #include <utility>
 
 #include "base/error.h"
 #include "base/ids.h"
+#include "base/wire/feature_bits.h"
 #include "node/common/ring_view.h"
 #include "node/coordinator/coordinator.h"
 #include "node/service/forwards.h"
@@ -32,6 +36,8 @@ class Router {
     const Bucket* bucket = nullptr;
     Token token;
     Placements::Asked asked;
+    /// True for a put that goes to the first live owner, so that it meets its rivals there.
+    bool wants_first_owner = false;
   };
   /// The R or W of a request, and the bucket's setting that applies if the request has none.
   struct Counted {
@@ -46,6 +52,8 @@ class Router {
   /// Fails if the bucket is unknown, is not of this `kind`, or does not allow the request.
   [[nodiscard]] Result<Place> find(const wire::Key& key, wire::Sloppy sloppy, Counted counted,
                                    BucketKind kind = BucketKind::eventual) const;
+  /// Also fails for a precheck that a member would ignore.
+  [[nodiscard]] Result<Place> find(const wire::Put& put, bool is_from_port) const;
   /// Returns true if this node executes the request.
   template <class Request>
   [[nodiscard, gnu::always_inline]] bool is_for_this_node(const Place& place,
@@ -57,7 +65,8 @@ class Router {
       if (!request.forwarded && parts_.forwards.has_passed_on(request.id)) return false;
     }
     const PartitionId partition = place.asked.partition;
-    const bool is_owner = std::is_same_v<Request, wire::Apply> && followers == Followers::none
+    const bool is_owner = (std::is_same_v<Request, wire::Apply> && followers == Followers::none) ||
+                                  (std::is_same_v<Request, wire::Put> && place.wants_first_owner)
                               ? parts_.placements.coordinates(partition, request.forwarded)
                               : parts_.placements.owns(partition, request.forwarded);
     return is_owner || followers == Followers::any_node ||
@@ -67,8 +76,14 @@ class Router {
   /// for the way there.
   template <class Request>
   [[nodiscard]] Result<void> prepare_forward(Place& place, Request& request);
-  /// Returns false while a member runs a release that ignores the names of writes.
-  [[nodiscard]] bool are_names_known() const { return are_names_known_; }
+  /// Returns false while a member runs a release without this feature. A member that this node has
+  /// not heard of gets no requests, so it does not count.
+  [[nodiscard]] bool do_members_know(std::uint64_t feature) const {
+    return (features_of_members_ & feature) != 0;
+  }
+  [[nodiscard]] bool are_names_known() const { return do_members_know(wire::write_names_feature); }
+  /// Names a member that lacks the feature. `requests` describes what needs it, in the plural.
+  [[nodiscard]] std::string upgrade_advice(std::uint64_t feature, std::string_view requests) const;
   /// Returns true if every attempt of a put in this bucket is likely to run on this node.
   [[nodiscard]] bool stays_here(const Bucket& bucket, BytesView partition_key) const;
   /// Returns true if this owner, whose disk is full, should forward the put. Otherwise it refuses
@@ -90,7 +105,7 @@ class Router {
 
   Parts parts_;
   std::shared_ptr<const RingView> view_;
-  bool are_names_known_ = false;
+  std::uint64_t features_of_members_ = 0;
 };
 
 }  // namespace coterie::service

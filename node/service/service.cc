@@ -44,6 +44,19 @@ Instant deadline_of(const Call& call) {
   return call.arrived.latest + left;
 }
 
+bool has_bounds(const wire::Apply& apply, const registers::Function& function) {
+  const auto all = registers::steps_of(function, apply.arguments);
+  return all && all->batch.has_bounds();
+}
+
+/// If `apply` is a retry, its first attempt may have run before there was a reason to refuse it.
+Error refusal_of_change(const wire::Apply& apply, Error why) {
+  if (apply.age_ms == 0) return why;
+  why.code = ErrorCode::unknown_outcome;
+  why.reason = ErrorReason::not_repeatable;
+  return why;
+}
+
 Result<Bytes> stored_key(Token token, const wire::Key& key) {
   return encode_key({.token = token,
                      .bucket = key.bucket,
@@ -107,8 +120,19 @@ void Service::serve(const Call& call, const wire::Apply& apply,
     }
   }
   if (!is_write(apply)) return execute(from_here(call), apply, function);
+  // An older coordinator would refuse the retry of such a change, although it may have run.
+  if (!router_.do_members_know(wire::conditions_feature) && has_bounds(apply, function)) {
+    return refuse(call, refusal_of_change(apply, {.code = ErrorCode::refused,
+                                                  .message = router_.upgrade_advice(
+                                                      wire::conditions_feature, "bounds")}));
+  }
   Bytes arguments;
   const Bucket* bucket = epoch().bucket(apply.key.bucket);
+  if (bucket != nullptr && !bucket->indexes.empty()) {
+    const auto all = registers::steps_of(function, apply.arguments);
+    const auto fits = all ? parts_.check_terms(all->batch, *bucket) : Result<void>();
+    if (!fits) return refuse(call, refusal_of_change(apply, fits.error()));
+  }
   const auto bounded = with_value_limit(apply, function, parts_.roles, bucket,
                                         options_.register_value_bytes, arguments);
   bounded ? execute(from_here(call), *bounded, function) : refuse(call, bounded.error());
@@ -141,9 +165,8 @@ void Service::execute(const Incoming& in, const wire::Get& get) {
 void Service::execute(const Incoming& in, const wire::Put& put) {
   const ClampedClock::Hold hold(parts_.clock);
   if (auto goes = admission_.on_arrival(policy()); !goes) return refuse(in, goes.error());
-  auto place = router_.find(put.key, put.sloppy, {put.w, &transition::Quorums::w_sites});
+  auto place = router_.find(put, in.call.is_from_port);
   if (!place) return refuse(in, place.error());
-  place->asked.is_put = true;
   if (auto fits = check_put(put, *place->bucket, options_.value_bytes); !fits) {
     return refuse(in, fits.error());
   }
@@ -159,8 +182,9 @@ void Service::execute(const Incoming& in, const wire::Put& put) {
   const auto client = admit(in, *place, put);
   if (!client) return;
   if (!is_at_hand(in, *key)) {
-    // A put without a context may keep the old values as siblings.
-    const bool needs_values = put.context.empty() || place->bucket->is_merging();
+    // A put without a context may keep the old values as siblings. The others here read first.
+    const bool needs_values =
+        put.context.empty() || place->bucket->is_merging() || put.precheck != wire::Precheck::none;
     const Detail detail = needs_values ? Detail::whole : Detail::outline;
     return park(in, put, *client, {{.key = *key, .detail = detail}});
   }
@@ -396,8 +420,8 @@ void Service::forward(const Incoming& in, Place place, Request request) {
                           .message = "this node cannot coordinate the write, which has not run"});
   }
   // A register is fastest if all its requests go to the same owner.
-  forwards_.pass_on(*client, request,
-                    parts_.placements.others(place.asked, !std::is_same_v<Request, wire::Apply>),
+  const bool prefers_own_site = !std::is_same_v<Request, wire::Apply> && !place.wants_first_owner;
+  forwards_.pass_on(*client, request, parts_.placements.others(place.asked, prefers_own_site),
                     deadline_of(in.call));
 }
 

@@ -13,6 +13,7 @@
 #include "base/env/timers.h"
 #include "base/histogram.h"
 #include "base/ids.h"
+#include "base/wire/batch.h"
 #include "base/wire/messages.h"
 #include "node/common/background_budget.h"
 #include "node/common/clamped_clock.h"
@@ -71,6 +72,8 @@ class Service {
     std::function<void(FollowerRead)> read_as_follower;
     /// Describes the records that a cold store must fetch for a page of a scan.
     std::function<std::vector<Wanted>(const wire::ReplicaScan&)> wanted_by;
+    /// Checks that the bucket's indexes can list the values of a batch.
+    std::function<Result<void>(const wire::Batch&, const Bucket&)> check_terms = {};
   };
   struct Options {
     NodeId node;

@@ -166,7 +166,11 @@ service::Service::Parts Shard::service_parts(const Clock& own_clock) {
           .settle = [this] { settle(); },
           .read_as_follower =
               [this](service::FollowerRead read) { quorum_reads_.add(std::move(read)); },
-          .wanted_by = std::bind_front(&LocalCopies::wanted_by, &replicas_.copies())};
+          .wanted_by = std::bind_front(&LocalCopies::wanted_by, &replicas_.copies()),
+          .check_terms =
+              [this](const wire::Batch& batch, const Bucket& bucket) {
+                return derived_.indexes.indexes().reader().check_batch(batch, bucket);
+              }};
 }
 
 service::Service::Options Shard::service_options() const {
@@ -306,13 +310,15 @@ NoteRequests::Parts Shard::note_requests_parts() {
 
 queries::ShardIndexes::Parts Shard::indexes_parts() {
   return {.self = options_.node,
+          .run = options_.run,
           .shard = options_.shard,
           .clock = clock_,
           .timers = waiting_.budget,
           .store = env_.store,
           .log = env_.log,
           .held = replicas_.held(),
-          .fill_secret = options_.fill_secret};
+          .fill_secret = options_.fill_secret,
+          .requests = make_background_client(0)};
 }
 
 queries::Queries::Parts Shard::queries_parts() {

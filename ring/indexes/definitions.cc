@@ -72,9 +72,13 @@ Result<void> check_may_have_indexes(const Bucket& bucket) {
     return wrong(" holds files, and cannot have indexes");
   }
   if (!bucket.is_linearizable()) return {};
+  if (bucket.is_system() || bucket.name == cursor_bucket_name) {
+    return wrong(" belongs to the cluster itself, and cannot have indexes");
+  }
+  if (!bucket.has_database_settings()) return {};
   return wrong(
-      " is linearizable, and only eventual buckets have indexes; to find a record by a unique "
-      "name, write that name as a second key in the same transaction");
+      " is linearizable, so it can have a database number or indexes, but not both: such a "
+      "database does not store its keys as JSON");
 }
 
 Result<Bucket*> bucket_named(EpochContents& next, std::string_view name) {

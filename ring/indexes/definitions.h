@@ -24,6 +24,11 @@ namespace coterie {
   });
 }
 
+[[nodiscard]] inline bool has_linearizable_indexes(std::span<const Bucket> buckets) {
+  return std::ranges::any_of(
+      buckets, [](const Bucket& each) { return each.is_linearizable() && !each.indexes.empty(); });
+}
+
 /// Returns the bucket's index with this name. Errors: `invalid_argument`, which names the indexes
 /// that exist.
 [[nodiscard]] Result<const Index*> find_index(const Bucket& bucket, std::string_view name);

@@ -91,6 +91,7 @@ class Records(InChromium):
         self.list_and_find()
         self.find_typed_fields()
         self.keep_values_as_they_are()
+        self.find_in_a_linearizable_bucket()
         self.edit_any_text()
         self.resolve_siblings()
         self.overwrite_nothing_unseen()
@@ -158,6 +159,18 @@ class Records(InChromium):
                                    "state": "dropping", "bytes": 9, "missing": 0}])
         self.user("follows", "Buckets")
         self.user("sees", "#records .index", r"^\(dropped\) dropping")
+
+    def find_in_a_linearizable_bucket(self):
+        self.admin("bucket", "create", "shop", "--kind=linearizable")
+        self.admin("index", "create", "shop", "by_customer", "--field=customer", "--wait")
+        for key, customer in (("a", "ann"), ("b", "bob"), ("b", "ann"), ("a", "eve")):
+            self.replace("shop", key, json.dumps({"customer": customer}))
+        self.open("shop")
+        self.user("submits", "#search", {"Find by": "by_customer", "customer =": "ann"}, "Show")
+        self.user("seesExactly", "#found td:first-child", "b")
+        self.user("seesExactly", "#found td.field", "ann")
+        self.user("follows", "b")
+        self.user("sees", "#record pre", '"customer": "ann"')
 
     def edit_any_text(self):
         for before, after in (("a\r\nb", "a\r\nb!\r\n"), ("a\rb\n", "a\rb\n!\n"), ("42", "42!\n")):

@@ -181,6 +181,28 @@ foreach bug, cases : {
   plants += [['unit explore indexes', bug, explore_indexes, ['--abort-after=1', '--test-case=' + cases]]]
 endforeach
 
+# The entries, marks and erasures of indexes in linearizable buckets.
+explore_register_indexes_lib = static_library('coterie_explore_register_indexes',
+  'register_indexes/copies.cc', 'register_indexes/world.cc',
+  include_directories: root, implicit_include_directories: false, dependencies: [indexes, storage_fakes])
+explore_register_indexes = executable('explore_register_indexes', 'register_indexes_test.cc',
+  implicit_include_directories: false, override_options: unit_options,
+  link_with: explore_register_indexes_lib, dependencies: [unit_main, indexes, storage_fakes])
+test('unit explore register indexes', explore_register_indexes, timeout: 900)
+foreach bug, cases : {
+  'write erases entries': 'overwrites*',
+  'write leaves erasure': '*that returns',
+  'eraser ignores revision': '*after its read',
+  'mark goes with its lock': 'a committed*',
+  'eraser ignores own lock': 'a restart*',
+  'held pages unlisted': 'a record is found*',
+  'hidden pages unlisted': 'a build of pages*',
+  'moves pass builds': 'a build of pages*',
+}
+  plants += [['unit explore register indexes', bug, explore_register_indexes,
+              ['--abort-after=1', '--test-case=' + cases]]]
+endforeach
+
 # The floors and horizons of sessions.
 explore_sessions = executable('explore_sessions', 'sessions/world.cc', 'sessions_test.cc',
   implicit_include_directories: false, override_options: unit_options,

@@ -304,6 +304,12 @@ class SideBySide(unittest.TestCase):
         for name in ("get", "put"):
             self.assertGreater(min(map(float, rows[f"{name}: median, ms"])), 0, name)
 
+    def test_buyers_need_one_transaction_for_a_sale_with_a_bound(self):
+        rows = self.rows("buyers", "--buyers", "8", "--stock", "20", python=sys.executable)
+        with_bound, with_revision = map(float, rows["transactions for a sale"])
+        self.assertEqual(with_bound, 1)
+        self.assertGreater(with_revision, 1)
+
     def test_redis_measures_all_systems(self):
         rows = self.rows("redis", "--duration", "0.2", "--tests", "LPOP", "LRANGE_100")
         for name in ("LPOP", "LRANGE_100", "SET; beside a replica and `WAIT 1`",

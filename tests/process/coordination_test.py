@@ -111,6 +111,31 @@ class Coordination(unittest.TestCase):
         self.ends(DONE, "put", "word", "x")
         self.assertIn("not a whole number", self.ends(USAGE, "add", "word", "1")[1])
 
+    def test_bounds(self):
+        self.assertEqual(self.ends(DONE, "add", "--if-at-most", "0", "tea", "1")[0], "1\n")
+        self.assertEqual(self.ends(DONE, "add", "--if-at-least", "1", "tea", "-1")[0], "0\n")
+        _, errors = self.ends(FAILED, "add", "--if-at-least", "1", "tea", "-1")
+        self.assertIn('the value "0"', errors)
+        for words in (["--if-at-least", ""], ["--if-at-least", "2", "--if-at-most", "1"],
+                      ["--if-at-most", "9" * 20], ["--if-at-most", "1", "--field", "f"]):
+            self.ends(USAGE, "add", *words, "tea", "-1")
+        self.assertEqual(self.ends(DONE, "get", "tea")[0], "0")
+
+    def test_prechecks(self):
+        for bucket in ("default", "locks"):
+            def code(*words, bucket=bucket):
+                return run([COTERIE, *words, "--bucket", bucket], env=self.env)[0]
+
+            self.assertEqual([code("put", "--precheck", "absent", "page", text) for text in "ab"],
+                             [DONE, FAILED])
+            read = run([COTERIE, "get", "--json", "--bucket", bucket, "page"], env=self.env)[1]
+            unchanged = ["--precheck", "unchanged", "--context", json.loads(read)["context"]]
+            self.assertEqual([code("put", *unchanged, "page", "c"),
+                              code("delete", *unchanged, "page"),
+                              code("put", "--precheck", "unchanged", "page", "d"),
+                              code("delete", "--precheck", "absent", "page")],
+                             [DONE, FAILED, USAGE, USAGE])
+
     def test_a_watch_sees_each_state_that_stays(self):
         self.ends(DONE, "put", "watched", "one")
         watch = self.start("watch", "watched")

@@ -135,13 +135,12 @@ class Indexes(unittest.TestCase):
 
     def test_mistakes_are_named(self):
         nodes, _ = self.local("--nodes 1", "orders", 50)
-        nodes.admin("bucket create locks --kind linearizable")
         nodes.admin(CREATE + " --wait")
         for words, why in (("orders other --field items[].name", r"items\[\]\.name is no path"),
                            ("orders other --field items[0]", "is no path"),
                            ("orders other --field town,street", "town,street has a comma"),
                            ("orders by_customer --field name", "by_customer already"),
-                           ("locks by_holder --field holder", "locks is linearizable")):
+                           ("redis by_holder --field holder", "a database number or indexes")):
             with self.assertRaisesRegex(AssertionError, why):
                 nodes.admin("index create " + words)
 
@@ -354,6 +353,13 @@ class Indexes(unittest.TestCase):
         self.assertEqual(peer.terminate(), 0)
         self.assertEqual(cluster.files_with(peer, mail.encode()), [])
         self.assertNotEqual(cluster.files_with(peer, town.encode()), [])
+
+        cluster.start()
+        cluster.admin("bucket", "empty", "default", "--yes")
+        self.tool(cluster, "put", "new", json.dumps({"mail": mail}))
+        self.assertEqual(self.tool(cluster, "find", "by_mail", mail, "--count"), "1\n")
+        self.assertEqual(peer.terminate(), 0)
+        self.assertEqual(cluster.files_with(peer, mail.encode()), [])
 
     def test_a_first_key_after_a_crash_erases_the_terms_of_a_dropped_index(self):
         self.crash_during_a_drop(has_damage=False)

@@ -166,6 +166,12 @@ class SoundNodes(Verifying):
         self.assertEqual(json.loads(out)["doubts"], [])
         self.assertEqual(buckets().keys(), before.keys())
 
+    def test_queries_see_transactions_under_faults(self):
+        code, out, errors = run([*VERIFY, "--json", *self.local, DEADLINE, "--duration=6s",
+                                 "--workloads=orders", "--faults=kill,cut"])
+        self.assertEqual(code, 0, out + errors)
+        self.assertEqual([part["verdict"] for part in json.loads(out)["workloads"]], ["passed"])
+
     def test_too_few_requests_do_not_pass(self):
         cluster = self.enterContext(Cluster(peers=1, partitions=16))
         cluster.start()
@@ -257,6 +263,9 @@ class PlantedBugs(Verifying):
 
     def test_a_query_asks_one_owner(self):
         self.find("index one owner", ["indexes"], "--faults=cut")
+
+    def test_a_query_ignores_locked_registers(self):
+        self.find("query ignores marks", ["orders"])
 
     def test_a_repeated_put_takes_effect_twice(self):
         self.find("first attempt without trace", ["deletes"], "--faults=freeze", nodes=4)

@@ -70,6 +70,9 @@ class Guides(unittest.TestCase):
     def test_the_session_reads_what_its_guide_shows(self):
         self.run_examples((SOURCE / "docs/guides/sessions.md").read_text())
 
+    def test_the_migration_changes_what_its_guide_shows(self):
+        self.run_examples((SOURCE / "docs/guides/prechecks.md").read_text())
+
     def test_the_shop_finds_what_its_guide_shows(self):
         page = (SOURCE / "docs/guides/indexes.md").read_text()
         self.run_examples(page)

@@ -1,5 +1,5 @@
 # Tests of the Python package.
 foreach name : ['calls', 'connections', 'faults', 'guides', 'install', 'limits', 'proxies', 'queries',
-                'scripted', 'sessions']
+                'rewrite', 'scripted', 'sessions']
   process_tests += [['python ' + name, files(name + '_test.py'), {'sanitize': false}]]
 endforeach

@@ -105,24 +105,29 @@ class Accounts(WithCluster):
         self.assert_audited(app, user="app", result="forbidden")
 
     def test_a_query_needs_the_right_to_read_the_whole_bucket(self):
-        self.cluster.admin("index", "create", "newest", "own", "--field", "n", "--user=root",
+        self.guard_queries("newest")
+        self.guard_queries("ordered")
+
+    def guard_queries(self, bucket):
+        self.cluster.admin("index", "create", bucket, "own", "--field", "n", "--user=root",
                            f"--password-file={self.password_file}")
-        self.cluster.wait_for("/v1/buckets/newest/indexes/own", user=("root", PASSWORD))
+        self.cluster.wait_for(f"/v1/buckets/{bucket}/indexes/own", user=("root", PASSWORD))
         root = self.client(user=("root", PASSWORD))
         for key in ("own/a", "other"):
-            self.gives(204, root.put("newest", key, '{"n": 1}'))
-        whole = self.client(user=self.make_user("whole", "read", "--bucket=newest"))
+            self.gives(204, root.put(bucket, key, '{"n": 1}'))
+        whole = self.client(user=self.make_user(f"whole-{bucket}", "read", f"--bucket={bucket}"))
         # The index has the name of the prefix, which must not count as a key.
-        part = self.client(user=self.make_user("part", "read", "--bucket=newest", "--prefix=own"))
+        part = self.client(user=self.make_user(f"part-{bucket}", "read", f"--bucket={bucket}",
+                                               "--prefix=own"))
         for body in (None, {"equal": [1]}):
-            self.assertEqual(len(whole.find("newest", "own", body).json["records"]), 2)
-            records = whole.find("newest", "own", body, key="own/a").json["records"]
+            self.assertEqual(len(whole.find(bucket, "own", body).json["records"]), 2)
+            records = whole.find(bucket, "own", body, key="own/a").json["records"]
             self.assertEqual([record["key"] for record in records], ["own/a"])
-            for answer in (part.find("newest", "own", body), whole.find("default", "own", body),
-                           part.find("newest", "own", body, only="count"),
-                           part.find("newest", "own", body, key="own/a")):
+            for answer in (part.find(bucket, "own", body), whole.find("default", "own", body),
+                           part.find(bucket, "own", body, only="count"),
+                           part.find(bucket, "own", body, key="own/a")):
                 self.gives("forbidden", answer)
-        self.gives(200, part.send("GET", "/v1/buckets/newest/indexes"))
+        self.gives(200, part.send("GET", f"/v1/buckets/{bucket}/indexes"))
         self.gives("forbidden", part.send("GET", "/v1/buckets/default/indexes"))
 
     def test_a_stream_ends_with_its_user(self):

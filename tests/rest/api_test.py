@@ -104,6 +104,10 @@ class Api(WithCluster):
         for bad in ("0", "-1", "soon"):
             self.gives("invalid_argument", put("default", bad), "Coterie-Expires-Ms")
 
+    def test_prechecks_pass_without_a_rival(self):
+        seen = self.gives(204, self.http.put("default", self.key, "v", precheck="absent")).context
+        self.gives(204, self.http.delete("default", self.key, context=seen, precheck="unchanged"))
+
     def test_a_delete_that_has_seen_nothing_deletes_nothing(self):
         for bucket in ("default", "carts"):
             self.http.put(bucket, self.key, "stays")

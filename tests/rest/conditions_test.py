@@ -1,4 +1,4 @@
-"""Writes with lists of ETags, and writes to which no condition in a header applies."""
+"""Bounds, writes with lists of ETags, and writes to which no condition in a header applies."""
 
 import concurrent.futures
 import unittest
@@ -40,6 +40,36 @@ class Conditions(WithCluster):
         with concurrent.futures.ThreadPoolExecutor(8) as pool:
             statuses = pool.map(status, [self.client() for _ in range(8)])
         self.assertEqual(sorted(statuses), [204] + [412] * 7)
+
+    def test_buyers_at_all_nodes_never_take_more_than_the_stock(self):
+        self.http.put("ordered", self.key, "25")
+        take = {"op": "add", "key": self.key, "amount": -1, "if": {"at_least": 1}}
+
+        def buy(client):
+            order = {"op": "add", "key": f"{self.key} orders", "amount": 1}
+            return sum(client.transact(order, take).json["applied"] for _ in range(5))
+
+        with concurrent.futures.ThreadPoolExecutor(9) as pool:
+            self.assertEqual(sum(pool.map(buy, [self.client(at % 3) for at in range(9)])), 25)
+        self.assertEqual([self.http.get("ordered", self.key + end).body for end in ("", " orders")],
+                         [b"0", b"25"])
+
+    def test_a_bound_that_cannot_work_is_refused(self):
+        self.http.put("ordered", self.key, '{"stock": 1}')
+        take = {"op": "add", "key": "stock", "amount": -1, "if": {"at_least": 0}}
+        for words, steps in (
+                ("an earlier step", [take, {"op": "read", "key": "other"}, take]),
+                ("record of its own", [take, take | {"key": self.key}]),
+                ("below at_least", [take | {"if": {"at_least": 2, "at_most": 1}}]),
+                ("at_least", [take | {"if": {"at_least": 1.5}}]),
+                ("atleast", [take | {"if": {"atleast": 1}}]),
+                ("null", [take | {"if": {"revision": None}}]),
+                ("is missing", [take | {"if": {}}]),
+                ("has either", [take | {"if": {"present": True, "at_least": 1}}])):
+            self.gives("invalid_argument", self.http.transact(*steps), words)
+        self.gives("invalid_argument", self.http.change("ordered", self.key, {"op": "read"}),
+                   "/v1/buckets/ordered/transaction")
+        self.gives("not_found", self.http.get("ordered", "stock"))
 
     def test_no_write_ignores_a_condition(self):
         put = {"op": "put", "key": self.key, "value": "v"}

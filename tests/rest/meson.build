@@ -5,6 +5,7 @@ foreach name, options : {
   'conditions': {'suites': 'asan'},
   'faults': {'suites': 'asan'},
   'merging': {},
+  'prechecks': {'suites': 'asan'},
   'queries': {},
   'typescript': {'sanitize': false},
   'upgrade': {},

@@ -15,6 +15,7 @@
 
 #include "base/env/version.h"
 #include "base/text/base64.h"
+#include "base/wire/precheck.h"
 #include "base/wire/snapshot_limits.h"
 #include "tools/cli/command_line.h"
 #include "tools/cli/profile.h"
@@ -220,6 +221,10 @@ Result<void> interpret(const Raw& raw, Arguments& out) {
     return fail(ErrorCode::invalid_argument,
                 "give only one of --if-absent, --if-revision, --blind and --context");
   }
+  if (out.precheck == client::Precheck::unchanged && !raw.context) {
+    return fail(ErrorCode::invalid_argument,
+                "--precheck unchanged needs --context; coterie get --json prints the context");
+  }
   if (!raw.context) return {};
   if (out.is_blind) {
     return fail(ErrorCode::invalid_argument, "give --blind or --context, not both");
@@ -353,6 +358,16 @@ CLI::App* add_get(CLI::App& app, Arguments& out, Raw& raw) {
   return command;
 }
 
+CLI::Option* add_precheck(CLI::App& command, Arguments& out) {
+  return command
+      .add_option_function<std::string>(
+          "--precheck",
+          [&out](const std::string& name) { out.precheck = *wire::precheck_named(name); },
+          "write only if the key is unchanged since the read that gave --context, or is absent. In "
+          "an eventual bucket, two writes at the same time may both pass")
+      ->check(CLI::IsMember({"unchanged", "absent"}));
+}
+
 CLI::App* add_put(CLI::App& app, Arguments& out, Raw& raw) {
   auto* command = app.add_subcommand(
       "put",
@@ -369,6 +384,7 @@ CLI::App* add_put(CLI::App& app, Arguments& out, Raw& raw) {
   command->add_flag("--blind", out.is_blind,
                     "do not read the key first; if it has a value, both values stay as siblings");
   add_conditions(*command, out.coordination);
+  add_precheck(*command, out)->excludes("--if-absent", "--if-revision");
   take_time(*command->add_option("--time-to-live", out.time_to_live_ms,
                                  "time until the value expires: 500ms, 5s, 10m, 1h, 7d; a number "
                                  "without a unit is milliseconds. Without this option, or with 0, "
@@ -388,11 +404,12 @@ CLI::App* add_delete(CLI::App& app, Arguments& out, Raw& raw) {
   add_context(*command, raw);
   auto* all = command->add_flag("--all", out.removes_range,
                                 "delete all records of the key, with or without a sort key");
-  all->excludes("--sort-key", "--context");
+  add_precheck(*command, out);
+  all->excludes("--sort-key", "--context", "--precheck");
   command->add_flag("--yes", out.is_confirmed,
                     "do not check whether the range has numbers outside its numeric bounds");
   for (auto* bound : add_bounds(*command, out, "delete the")) {
-    bound->excludes("--all", "--sort-key", "--context");
+    bound->excludes("--all", "--sort-key", "--context", "--precheck");
   }
   command->footer(
       "Examples:\n  coterie delete greeting\n  coterie delete visits --to 2026-11\n  coterie "
@@ -420,9 +437,12 @@ CLI::App* add_add(CLI::App& app, Arguments& out, Raw& raw) {
       "--field", [&out](const std::string& name) { out.typed.field = name; },
       "in a merging bucket: add to this field of a map");
   add_new_expiry(*command, out);
+  for (const char* bound : {"--if-at-least", "--if-at-most"}) {
+    command->get_option(bound)->excludes("--field", "--time-to-live");
+  }
   command->footer(
-      "Examples:\n  coterie add --bucket counters visits 1\n  coterie add --bucket shop --field "
-      "tea cart:ann 2");
+      "Examples:\n  coterie add --bucket counters visits 1\n  coterie add --bucket stock "
+      "--if-at-least 1 tea -1\n  coterie add --bucket shop --field tea cart:ann 2");
   return command;
 }
 
@@ -579,7 +599,7 @@ CLI::App* add_find(CLI::App& app, Arguments& out, Raw& raw) {
   command->footer(
       "Examples:\n"
       "  coterie find -b users by_email ann@example.org\n"
-      "  coterie find -b orders by_customer ann --from 2027 --descending --limit 20\n"
+      "  coterie find -b orders by_customer ann --from 2027-01-01 --descending --limit 20\n"
       "  coterie find -b users by_name --prefix An --keys-only\n"
       "  coterie find -b weather by_degrees --from -5 --to 5 --count");
   return command;

@@ -75,6 +75,7 @@ struct Arguments {
   // The context that the user gave to put or delete. An empty context replaces nothing. With
   // nullopt (none given), the command reads the key first to get a context.
   std::optional<Bytes> context;
+  client::Precheck precheck = client::Precheck::none;
   std::int64_t time_to_live_ms = 0;  // the time to live of the value that `put` writes
   Coordination coordination;
   TypedChoice typed;

@@ -32,6 +32,18 @@ void add_conditions(CLI::App& put, Coordination& out) {
 
 void add_amount(CLI::App& add, Coordination& out) {
   add.add_option("number", out.amount, "what to add; it may be negative")->required();
+  // CLI11 takes an empty text for no option, so an unset variable would remove the bound.
+  const auto is_given = [](const std::string& text) {
+    return std::string(text.empty() ? "the bound is empty" : "");
+  };
+  add.add_option("--if-at-least", out.if_at_least,
+                 "add only if the key has at least this number before; the bucket must be "
+                 "linearizable")
+      ->check(is_given);
+  add.add_option("--if-at-most", out.if_at_most,
+                 "add only if the key has at most this number before; the bucket must be "
+                 "linearizable")
+      ->check(is_given);
 }
 
 void add_known_revision(CLI::App& watch, Coordination& out) {

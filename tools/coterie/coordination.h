@@ -18,6 +18,8 @@ struct Coordination {
   // The value of `put --if-revision`. 0 means that the key must not exist.
   std::optional<std::uint64_t> if_revision;
   std::int64_t amount = 0;  // the increment for the `add` command
+  std::optional<std::int64_t> if_at_least;
+  std::optional<std::int64_t> if_at_most;
   /// If set, `watch` waits until the key's revision differs from this one, prints the key's state,
   /// and exits.
   std::optional<std::uint64_t> known_revision;
@@ -30,6 +32,7 @@ struct Coordination {
   std::optional<std::int64_t> wait_ms;
 
   [[nodiscard]] bool has_condition() const { return if_absent || if_revision; }
+  [[nodiscard]] bool has_bounds() const { return if_at_least || if_at_most; }
 };
 
 void add_conditions(CLI::App& put, Coordination& out);

@@ -110,7 +110,8 @@ client::PutOptions put_options(const Arguments& arguments) {
   return {.w = arguments.w,
           .sloppy = arguments.sloppy,
           .time_to_live = std::chrono::milliseconds(arguments.time_to_live_ms),
-          .r = arguments.r};
+          .r = arguments.r,
+          .precheck = arguments.precheck};
 }
 
 Result<client::GetResult> read_before_write(const Arguments& arguments, client::Client& client) {
@@ -125,7 +126,8 @@ Result<client::GetResult> read_before_write(const Arguments& arguments, client::
 /// or asked for a blind put, or the bucket merges.
 Result<client::Context> context_for(const Arguments& arguments, client::Client& client) {
   if (arguments.context) return client::Context::from_bytes(*arguments.context);
-  if (arguments.is_blind) return client::Context();
+  if (arguments.is_blind || arguments.precheck == client::Precheck::absent)
+    return client::Context();
   if (client.is_merging(arguments.bucket)) return client::Context();  // the node reads the key
   auto read = read_before_write(arguments, client);
   if (!read) return std::unexpected(read.error());
@@ -137,8 +139,8 @@ Result<client::Context> context_for(const Arguments& arguments, client::Client& 
 Result<client::PutResult> remove_record(const Arguments& arguments, client::Client& client) {
   const client::Key key = key_of(arguments);
   const client::PutOptions options = put_options(arguments);
-  if (arguments.context) {
-    return client.remove(key, client::Context::from_bytes(*arguments.context), options);
+  if (arguments.context || arguments.precheck != client::Precheck::none) {
+    return client.remove(key, client::Context::from_bytes(arguments.context.value_or("")), options);
   }
   if (client.is_merging(arguments.bucket)) {
     auto removed = client.change(key, client::ValueChange().remove_key(), options);

@@ -62,6 +62,11 @@ Exit run_conditional_put(const Arguments& arguments, client::Client& client, Byt
       batch_of(arguments, client::Change::put(arguments.sort_key, value,
                                               std::chrono::milliseconds(arguments.time_to_live_ms))
                               .when(condition)));
+  if (!done && done.error().reason == ErrorReason::needs_linearizable) {
+    Error error = done.error();
+    error.message += ". Unless this bucket merges, --precheck gives a weaker check";
+    return complain(arguments, error);
+  }
   if (!done) return complain(arguments, done.error());
   client::Found now = done->records.front();
   if (!done->is_applied) return complain_of_condition(arguments, now);
@@ -71,18 +76,27 @@ Exit run_conditional_put(const Arguments& arguments, client::Client& client, Byt
 }
 
 Exit run_add(const Arguments& arguments, client::Client& client) {
+  const Coordination& wanted = arguments.coordination;
   const bool needs_merging = arguments.typed.field || arguments.time_to_live_ms != 0;
-  if (needs_merging || client.is_merging(arguments.bucket)) return run_typed(arguments, client);
+  if (!wanted.has_bounds() && (needs_merging || client.is_merging(arguments.bucket))) {
+    return run_typed(arguments, client);
+  }
   warn_of_redis_database(arguments, client);
-  const auto done = client.apply(
-      batch_of(arguments, client::Change::add(arguments.sort_key, arguments.coordination.amount)));
-  if (!done && done.error().reason == ErrorReason::needs_linearizable) {
+  auto step = client::Change::add(arguments.sort_key, wanted.amount);
+  if (wanted.has_bounds()) {
+    step.condition = client::Condition::between(wanted.if_at_least.value_or(INT64_MIN),
+                                                wanted.if_at_most.value_or(INT64_MAX));
+  }
+  const auto done = client.apply(batch_of(arguments, std::move(step)));
+  if (!done && done.error().reason == ErrorReason::needs_linearizable && !wanted.has_bounds()) {
     Error error = done.error();
     error.message +=
-        ". Counters also work in a bucket from: cluster-admin bucket create NAME --resolver merge";
+        ". Counters work there, or in a bucket from: cluster-admin bucket create NAME --resolver "
+        "merge";
     return complain(arguments, error);
   }
   if (!done) return complain(arguments, done.error());
+  if (!done->is_applied) return complain_of_condition(arguments, done->records.front());
   std::fputs(report_state(arguments, done->records.front()).c_str(), stdout);
   return Exit::success;
 }

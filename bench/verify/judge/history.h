@@ -42,20 +42,21 @@ enum class Workload : std::uint8_t {
   sessions,
   indexes,
   staleness,
-  deletes
+  deletes,
+  orders
 };
-inline constexpr std::array<std::string_view, 9> workload_names{
+inline constexpr std::array<std::string_view, 10> workload_names{
     "siblings", "counters", "sets",      "linearizable", "bank",
-    "sessions", "indexes",  "staleness", "deletes"};
+    "sessions", "indexes",  "staleness", "deletes",      "orders"};
 
 /// Each action says what the fields of its Operation mean.
 enum class Action : std::uint8_t {
-  read,          ///< has returned `values`: siblings, members, a count, or the balances of a bank
-  write,         ///< puts `value`, which has the tag `argument`, in place of `values`
-  remove,        ///< deletes `values`; `value` only names the operation
-  swap,          ///< puts `value` if the key has `argument`; if declined, it has found `values`
-  add,           ///< adds `value`, and has returned the count in `values`
-  transfer,      ///< moves `value` from the account values[0] to the account values[1]
+  read,      ///< has returned `values`: siblings, members, a count, or the balances of a bank
+  write,     ///< puts `value`, which has the tag `argument`, in place of `values`
+  remove,    ///< deletes `values`; `value` only names it. If `argument` is 1, it has a condition
+  swap,      ///< puts `value` if the key has `argument`; if declined, it has found `values`
+  add,       ///< adds `value`, and has returned the count in `values`
+  transfer,  ///< moves `value` from the account values[0] to the account values[1]
   remove_range,  ///< deletes the group that begins at `key`; `value` only names the operation
   range,         ///< has found the keys in `values`, in the group that begins at `key`
   query,         ///< like a range, but by the tag `argument`
@@ -123,7 +124,8 @@ struct Operation {
   }
   [[nodiscard]] bool may_take_effect() const {
     // The HTTP port may repeat a removal. The second attempt then finds no member.
-    if (outcome == Outcome::declined) return action == Action::remove && route != Route::native;
+    if (outcome == Outcome::declined)
+      return action == Action::remove && route != Route::native && argument == 0;
     return is_write() && outcome != Outcome::failed;
   }
   /// Returns true if `values` is the state of the key.
@@ -149,6 +151,9 @@ struct Part {
 
   [[nodiscard]] std::string name() const {
     return name_in(workload_names, workload) + (variant.empty() ? "" : " " + variant);
+  }
+  [[nodiscard]] bool is_about_queries() const {
+    return workload == Workload::indexes || workload == Workload::orders;
   }
   /// Returns true if each written key must be read once more at the end.
   [[nodiscard]] bool needs_final_reads() const {

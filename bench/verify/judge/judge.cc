@@ -150,8 +150,8 @@ class PartJudge {
     ++(operation.has_error() ? attempts.with_error : attempts.answered);
     if (!operation.is_ok() || operation.end < history_.duration / 2) return;
     has_late_write_ |= operation.is_write();
-    has_late_read_ |= part_.workload == Workload::indexes ? operation.action == Action::query
-                                                          : !operation.is_write();
+    has_late_read_ |=
+        part_.is_about_queries() ? operation.action == Action::query : !operation.is_write();
   }
 
   std::vector<Violation> check_key(Operations operations) {
@@ -159,6 +159,7 @@ class PartJudge {
     const Micros until = weak_writes_are_safe_until(operations, history_.faults);
     switch (part_.workload) {
       case Workload::indexes:
+      case Workload::orders:
         check_queries(operations, queries_, findings);
         [[fallthrough]];
       case Workload::siblings:
@@ -193,7 +194,7 @@ class PartJudge {
 
   /// Returns why too little has succeeded, or an empty text.
   [[nodiscard]] std::string doubt() const {
-    const bool has_queries = part_.workload == Workload::indexes;
+    const bool has_queries = part_.is_about_queries();
     const std::uint64_t reads =
         has_queries ? attempts_[static_cast<std::size_t>(Action::query)].answered : verdict_.reads;
     if (std::min(reads, verdict_.writes) < successes_least) {

@@ -19,6 +19,7 @@ from .lock import AsyncLock
 from .queries import NULL, Index, Null, Page
 from .records import DELETE, Changed, Deletion, Record, Resolver, Value, Written, keep_newest
 from .requests import Operation, Request
+from .rewriting import Rewritten
 from .sessions import Session
 from .transactions import Applied, Found, Step
 
@@ -29,6 +30,6 @@ __all__ = [
     "ChangePage", "Changed", "Client", "Complete", "ConditionFailed", "CoterieWarning", "DELETE",
     "Deletion", "Error", "Event", "Found", "Gap", "Index", "InvalidArgument", "KeyDeleted", "Lock",
     "LockLost", "NULL", "Null", "Operation", "Page", "PartlyDeleted", "RateLimited", "Record",
-    "RecordChanged", "Request", "Resolver", "Session", "Step", "TooManySiblings", "Unavailable",
-    "UnknownOutcome", "Value", "Written", "WrongType", "keep_newest",
+    "RecordChanged", "Request", "Resolver", "Rewritten", "Session", "Step", "TooManySiblings",
+    "Unavailable", "UnknownOutcome", "Value", "Written", "WrongType", "keep_newest",
 ]

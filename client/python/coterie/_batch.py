@@ -69,8 +69,8 @@ class Batch:
         part_bytes = part_values = 0
         for at, request in enumerate(self._requests):
             body = to_body(request.document)
-            # A request has at most 10 JSON values, and each operation adds at most 6.
-            values = 10 + 6 * len(request.document.get("operations", ()))
+            # A request has at most 12 JSON values, and each operation adds at most 6.
+            values = 12 + 6 * len(request.document.get("operations", ()))
             if fault := _fault_in(request, body):
                 self._results[at] = fault
             else:

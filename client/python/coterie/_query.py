@@ -69,7 +69,15 @@ class Query:
         return self._records(math.inf if limit is None else limit, convert)
 
     async def page(self, limit: int, cursor: str | None) -> Page:
-        return await full_page(self._send, limit, cursor)
+        return await full_page(self.send, limit, cursor)
+
+    async def record(self, sort_key: bytes) -> Record | None:
+        """Returns the first record with this sort key that the query finds."""
+        async with contextlib.aclosing(self._records(math.inf, record_from)) as records:
+            async for record in records:
+                if record.sort_key == sort_key:
+                    return record
+        return None
 
     async def count(self) -> int:
         return sum([int(page["count"]) async for page in self._pages(math.inf)])
@@ -84,13 +92,13 @@ class Query:
         """Asks for at most `left` records. A page may be short or empty although more follow."""
         cursor = None
         while left > 0:
-            page = await self._send(stated(limit=int(min(left, _PAGE_RECORDS)), cursor=cursor))
+            page = await self.send(stated(limit=int(min(left, _PAGE_RECORDS)), cursor=cursor))
             yield page
             if (cursor := page["cursor"]) is None:
                 return
             left -= len(page.get("records", ()))
 
-    async def _send(self, more: Mapping[str, object]) -> Any:
+    async def send(self, more: Mapping[str, object]) -> Any:
         call = dataclasses.replace(self._call, query={**self._call.query, **more})
         try:
             return (await self._session.send(call, self._timeout)).json()

@@ -110,6 +110,8 @@ class Bucket:
     find_page = _call(AsyncBucket.find_page)
     find_keys = _iterator(AsyncBucket.find_keys)
     find_count = _call(AsyncBucket.find_count)
+    rewrite = _call(AsyncBucket.rewrite)
+    rewrite_found = _call(AsyncBucket.rewrite_found)
     indexes = _call(AsyncBucket.indexes)
     changes = _iterator(AsyncBucket.changes)
     change_pages = _iterator(AsyncBucket.change_pages)

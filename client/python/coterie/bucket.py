@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import contextlib
+import copy
 import dataclasses
 import os
 import socket
 import warnings
-from collections.abc import AsyncGenerator, Callable, Iterable, Iterator, Mapping
+from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Iterator, Mapping
 from typing import Any, Literal, TypeVar
 
 from . import sessions
@@ -22,9 +23,10 @@ from .errors import (ConditionFailed, CoterieWarning, Error, InvalidArgument, Pa
 from .feed import ChangePage, Event, Feed
 from .lock import AsyncLock
 from .queries import Index, Null, Page, index_from
-from .records import (Changed, Deletion, Record, Resolver, Value, Written, changed_from, new_value,
-                      quorum_in, record_from, written_in)
-from .requests import Operation, Request
+from .records import (Changed, Deletion, Record, Resolver, Value, Written, changed_from,
+                      last_expiry, new_value, quorum_in, record_from, written_in)
+from .requests import Operation, Precheck, Request
+from .rewriting import Rewrite, Rewriter, Rewritten, Source
 from .transactions import Applied, Step, applied_from, transaction_call
 
 #: A number of owners, or a word. "local" is a majority in the client's site.
@@ -65,24 +67,25 @@ class AsyncBucket:
         deadline.postpone(now() - called)  # the timeout excludes the time in `resolver`
         with contextlib.suppress(Error):  # the next read merges the siblings again
             context = (await self._replace(record, merged, ends, deadline)).context
-        values = () if merged is None else (Value(merged, 0, _last_expiry(record)),)
+        values = () if merged is None else (Value(merged, 0, last_expiry(record)),)
         return dataclasses.replace(record, values=values, context=context)
 
     async def put(self, key: Data, value: Data, *, sort_key: Data = b"", context: str | None = None,
                   ttl: Seconds | None = None, if_absent: bool = False,
-                  if_revision: int | None = None) -> Written:
+                  if_revision: int | None = None, precheck: Precheck | None = None) -> Written:
         """Writes a value. It replaces the values that the read with this `context` has seen, or
         without a context those that the key has now.
 
-        The conditions need a linearizable bucket, and raise ConditionFailed."""
+        The conditions need a linearizable bucket, and raise ConditionFailed. A `precheck` also
+        works in an eventual bucket, but there two writes at the same time may both pass it."""
         return await self._put(key, sort_key, value, ttl, _headers(context, if_absent, if_revision),
-                               Deadline(self._timeout))
+                               Deadline(self._timeout), precheck)
 
     async def delete(self, key: Data, *, sort_key: Data = b"", context: str | None = None,
-                     if_revision: int | None = None) -> Written:
+                     if_revision: int | None = None, precheck: Precheck | None = None) -> Written:
         """Deletes a key. An absent key is no error. The options are those of put()."""
         return await self._delete(key, sort_key, _headers(context, False, if_revision),
-                                  Deadline(self._timeout))
+                                  Deadline(self._timeout), precheck)
 
     async def update(self, key: Data, function: Callable[[bytes | None], Data | Deletion], *,
                      sort_key: Data = b"", resolver: Resolver | None = None,
@@ -322,6 +325,36 @@ class AsyncBucket:
                       only="count")
         return await query.count()
 
+    async def rewrite(self, function: Rewriter, *, key: Data | None = None,
+                      cursor: str | None = None,
+                      on_progress: Callable[[Rewritten], object] | None = None) -> Rewritten:
+        """Replaces each record of the bucket, or of `key`, by function(record), and keeps its
+        expiry. If somebody else has written the record meanwhile, `function` gets it again. A
+        record stays deleted if its delete was acknowledged before the write began.
+
+        `on_progress` is called after each page. Store its cursor to resume after a failure. The
+        function may then get records that it has changed, and should return those as they are."""
+        strict, query = self._strict(), _range_query(key, None, None, None)
+        rewrite = strict._rewrite(function, lambda more: strict._page({**query, **more}))
+        return await rewrite.run(cursor, on_progress)
+
+    async def rewrite_found(self, function: Rewriter, index: str, *equal: QueryValue | Null,
+                            start: QueryValue | None = None, end: QueryValue | None = None,
+                            through: QueryValue | None = None, prefix: Data | None = None,
+                            key: Data | None = None, cursor: str | None = None,
+                            on_progress: Callable[[Rewritten], object] | None = None) -> Rewritten:
+        """Is like rewrite(), for the records of find(). A record that no longer matches is left."""
+        strict = self._strict()
+
+        def query(within: Data | None) -> Query:
+            return Query(self._session, self._path, self._timeout, strict._read_options,
+                         index=index, equal=equal, start=start, end=end, through=through,
+                         prefix=prefix, key=within)
+
+        rewrite = strict._rewrite(function, query(key).send,
+                                  lambda record: query(record.key).record(record.sort_key))
+        return await rewrite.run(cursor, on_progress)
+
     async def indexes(self) -> list[Index]:
         """Returns the definitions of the bucket's indexes."""
         call = Call("GET", self._path + "/indexes", is_repeatable=True)
@@ -353,6 +386,24 @@ class AsyncBucket:
         return Feed(self._connections, self._path, self._timeout, cursor, reader, from_now, follow,
                     {"part": part, "parts": parts}).pages()
 
+    def _strict(self) -> AsyncBucket:
+        """Returns this bucket without the options with which a read could miss a write."""
+        def strict(options: dict[str, Any]) -> dict[str, Any]:
+            return {name: value for name, value in options.items()
+                    if name != "r" or not isinstance(value, int)} | {"sloppy": False}
+
+        twin = copy.copy(self)
+        twin._read_options, twin._write_options = map(strict, (self._read_options,
+                                                               self._write_options))
+        return twin
+
+    def _rewrite(self, function: Rewriter,
+                 read_page: Callable[[Mapping[str, object]], Awaitable[Any]],
+                 find: Callable[[Record], Awaitable[Record | None]] | None = None) -> Rewrite:
+        source = Source(read_page, lambda one: self.get(one.key, sort_key=one.sort_key), find)
+        return Rewrite(self._session, self._path, self._write_options, self._timeout, source,
+                       function)
+
     def _key_path(self, key: Data) -> str:
         if not to_bytes(key):
             raise invalid("a key must not be empty")
@@ -374,20 +425,22 @@ class AsyncBucket:
             return Record(to_bytes(key), to_bytes(sort_key), (), answer.headers["Coterie-Context"],
                           0, *quorum_in(answer.headers)), None
         record = record_from(answer.json())
-        ends_ms = _last_expiry(record)
+        ends_ms = last_expiry(record)
         return record, None if ends_ms is None else now() + (ends_ms - answer.time_ms()) / 1000
 
     async def _put(self, key: Data, sort_key: Data, value: Data, ttl: Seconds | None,
-                   headers: dict[str, str], deadline: Deadline) -> Written:
-        query = self._write_options | stated(ttl_ms=None if ttl is None else to_ms(ttl))
+                   headers: dict[str, str], deadline: Deadline,
+                   precheck: Precheck | None = None) -> Written:
+        query = self._write_options | stated(ttl_ms=None if ttl is None else to_ms(ttl),
+                                             precheck=precheck)
         call = Call("PUT", self._key_path(key), _key_query(sort_key, query), headers,
                     to_bytes(value))
         return written_in((await self._session.send(call, deadline)).headers)
 
     async def _delete(self, key: Data, sort_key: Data, headers: dict[str, str],
-                      deadline: Deadline) -> Written:
-        call = Call("DELETE", self._key_path(key), _key_query(sort_key, self._write_options),
-                    headers)
+                      deadline: Deadline, precheck: Precheck | None = None) -> Written:
+        query = self._write_options | stated(precheck=precheck)
+        call = Call("DELETE", self._key_path(key), _key_query(sort_key, query), headers)
         return written_in((await self._session.send(call, deadline)).headers)
 
     async def _replace(self, record: Record, value: Data | None, ends: float | None,
@@ -397,7 +450,7 @@ class AsyncBucket:
         if value is None:
             return await self._delete(record.key, record.sort_key, headers, deadline)
         if ttl is None and ends is not None:
-            headers["Coterie-Expires-Ms"] = str(_last_expiry(record))
+            headers["Coterie-Expires-Ms"] = str(last_expiry(record))
             ttl = max(ends - now(), 0.001)  # for older nodes, which ignore the header
         return await self._put(record.key, record.sort_key, value, ttl, headers, deadline)
 
@@ -482,11 +535,6 @@ def _range_query(key: Data | None, start: Data | None, end: Data | None,
 
 def _keys_from(document: Any) -> tuple[bytes, bytes]:
     return from_json(document["key"]), from_json(document["sort_key"])
-
-
-def _last_expiry(record: Record) -> int | None:
-    ends = [value.expires_ms for value in record.values if value.expires_ms is not None]
-    return max(ends) if ends and len(ends) == len(record.values) else None
 
 
 def _key_query(sort_key: Data, options: dict[str, Any]) -> dict[str, Any]:

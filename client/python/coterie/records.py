@@ -37,6 +37,12 @@ def new_value(returned: Data | Deletion | None) -> bytes | None:
     return None if returned is DELETE else to_bytes(returned)
 
 
+def last_expiry(record: Record) -> int | None:
+    """Returns when the last value of the record expires, or None for never."""
+    ends = [value.expires_ms for value in record.values if value.expires_ms is not None]
+    return max(ends) if ends and len(ends) == len(record.values) else None
+
+
 def keep_newest(values: list[bytes]) -> bytes:
     """A resolver that keeps the value with the latest timestamp, and drops the others."""
     return values[-1]

@@ -4,9 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, Literal
 
 from ._encoding import Data, Seconds, plausible_context, stated, to_bytes, to_int64, to_json, to_ms
+
+#: "unchanged" needs a `context`: the record has a value, and nobody has written it since that read.
+#: "absent": the record has no value.
+Precheck = Literal["unchanged", "absent"]
 
 
 @dataclass(frozen=True)
@@ -75,13 +79,17 @@ class Request:
 
     @staticmethod
     def put(key: Data, value: Data, *, sort_key: Data = b"", context: str | None = None,
-            ttl: Seconds | None = None) -> Request:
+            ttl: Seconds | None = None, expires_ms: int | None = None,
+            precheck: Precheck | None = None) -> Request:
+        """In place of `ttl`, `expires_ms` takes a time as in Value.expires_ms."""
         return _request("put", key, sort_key, context, value=to_json(value),
-                        ttl_ms=None if ttl is None else to_ms(ttl))
+                        ttl_ms=None if ttl is None else to_ms(ttl), expires_ms=expires_ms,
+                        precheck=precheck)
 
     @staticmethod
-    def delete(key: Data, *, sort_key: Data = b"", context: str | None = None) -> Request:
-        return _request("delete", key, sort_key, context)
+    def delete(key: Data, *, sort_key: Data = b"", context: str | None = None,
+               precheck: Precheck | None = None) -> Request:
+        return _request("delete", key, sort_key, context, precheck=precheck)
 
     @staticmethod
     def change(key: Data, operations: Iterable[Operation], *, sort_key: Data = b"",

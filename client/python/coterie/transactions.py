@@ -62,10 +62,18 @@ class Step:
     def if_value(self, value: Data) -> Step:
         return self._when(value=to_json(value))
 
+    def if_at_least(self, number: int) -> Step:
+        """The record must have a number as for increment(). if_at_most() may follow."""
+        return self._when(at_least=to_int64(number))
+
+    def if_at_most(self, number: int) -> Step:
+        return self._when(at_most=to_int64(number))
+
     def _when(self, **condition: object) -> Step:
-        if "if" in self.document:
+        earlier = self.document.get("if", {})
+        if earlier and sorted([*earlier, *condition]) != ["at_least", "at_most"]:
             raise invalid("a step takes one condition; put the other one on a Step.read()")
-        return Step({**self.document, "if": condition})
+        return Step({**self.document, "if": earlier | condition})
 
 
 def _step(op: str, key: Data, sort_key: Data, **more: object) -> Step:

@@ -87,6 +87,11 @@ Result<void> check_not_for_other_clients(const Bucket& bucket) {
                   "bucket and create it again");
 }
 
+std::uint64_t feature_of_indexes(const Bucket* bucket) {
+  return bucket != nullptr && bucket->is_linearizable() ? wire::conditions_feature
+                                                        : wire::indexes_feature;
+}
+
 /// Gives new indexes exact entries if all members know them. Otherwise removes the indexes that
 /// need them, and says why.
 Result<void> fit_indexes(std::vector<Index>& indexes, const RingView& view) {
@@ -346,7 +351,8 @@ void Orders::carry_out(const topology::CreateBucket& order, Answered done) {
         if (!bucket.is_staging()) return fine;
         bucket.max_requests_per_second = bucket.max_bytes_per_second = 0;
       }
-      if (auto fine = check_if(!bucket.indexes.empty(), *view, wire::indexes_feature); !fine) {
+      if (auto fine = check_if(!bucket.indexes.empty(), *view, feature_of_indexes(&bucket));
+          !fine) {
         if (!bucket.is_staging()) return fine;
         bucket.indexes.clear();
       }
@@ -384,7 +390,9 @@ void Orders::carry_out(const topology::SetBucket& order, Answered done) {
 
 void Orders::carry_out(const topology::CreateIndex& order, Answered done) {
   const auto create = [this, order](EpochContents& next) {
-    if (auto fine = check_may_use(*view_(), wire::indexes_feature); !fine) return fine;
+    const auto bucket = std::ranges::find(next.buckets, order.bucket, &Bucket::name);
+    const auto feature = feature_of_indexes(bucket == next.buckets.end() ? nullptr : &*bucket);
+    if (auto fine = check_may_use(*view_(), feature); !fine) return fine;
     std::vector<Index> indexes = {order.index};
     if (auto fine = fit_indexes(indexes, *view_()); !fine) return fine;
     return create_index(next, order.bucket, indexes.front());

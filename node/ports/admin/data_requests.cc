@@ -23,7 +23,7 @@ namespace {
 
 /// The body of a request. docs/reference/admin-api.md describes its fields.
 struct Asked {
-  std::string action, bucket, index, query, cursor, context, expires_ms;
+  std::string action, bucket, index, query, cursor, context, expires_ms, precheck;
   Bytes key, sort_key, body;
 };
 
@@ -44,6 +44,7 @@ constexpr FieldRow field_rows[] = {{"action", &Asked::action, Form::word},
                                    {"cursor", &Asked::cursor, Form::text},
                                    {"context", &Asked::context, Form::word},
                                    {"expires_ms", &Asked::expires_ms, Form::word},
+                                   {"precheck", &Asked::precheck, Form::text},
                                    {"key_base64", &Asked::key, Form::base64},
                                    {"sort_key_base64", &Asked::sort_key, Form::base64},
                                    {"body_base64", &Asked::body, Form::base64}};
@@ -106,11 +107,12 @@ Json bucket_entry(const Bucket& bucket, const RingView& view) {
               {"is_redis", !layouts_of(bucket, view).empty()},
               {"indexes", Json::array()}};
   if (bucket.database_number) out["redis_database"] = *bucket.database_number;
-  if (bucket.is_linearizable()) return out;
-  out["resolver"] = name_of(bucket.resolver);
-  out["r"] = quorum_text(bucket.r_sites, bucket.r);
-  out["w"] = quorum_text(bucket.w_sites, bucket.w);
-  out["sloppy"] = bucket.sloppy;
+  if (!bucket.is_linearizable()) {
+    out["resolver"] = name_of(bucket.resolver);
+    out["r"] = quorum_text(bucket.r_sites, bucket.r);
+    out["w"] = quorum_text(bucket.w_sites, bucket.w);
+    out["sloppy"] = bucket.sloppy;
+  }
   for (const Index& index : bucket.indexes) {
     out["indexes"].push_back({{"name", index.name}, {"fields", index.fields}});
     for (const FieldType type : index.types) {
@@ -203,8 +205,10 @@ struct Call {
     if (asked.context.empty()) return bad_field("context", "is missing; take it from a get");
     std::string lines = "Coterie-Context: " + asked.context + "\r\n";
     if (!asked.expires_ms.empty()) lines += "Coterie-Expires-Ms: " + asked.expires_ms + "\r\n";
+    std::string target = key_target();
+    if (!asked.precheck.empty()) target += "&precheck=" + percent_encoded(asked.precheck);
     return send({.method = write_method(asked.action),
-                 .target = key_target(),
+                 .target = std::move(target),
                  .lines = std::move(lines),
                  .body = asked.body});
   }

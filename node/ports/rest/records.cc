@@ -5,6 +5,7 @@
 
 #include "base/codec.h"
 #include "base/wire/batch.h"
+#include "base/wire/precheck.h"
 #include "node/ports/rest/formats/texts.h"
 #include "node/service/record_writes.h"
 #include "node/service/session_step.h"
@@ -53,34 +54,67 @@ wire::Step step_of(const RecordRequest& write) {
       .value = write.value,
       .amount = static_cast<std::int64_t>(std::min<std::uint64_t>(write.expires_ms, INT64_MAX)),
       .time_to_live_ms = write.ttl_ms};
-  if (const auto revision = revision_in(write.context.value_or(""))) {
+  const bool wants_absent = write.precheck == wire::Precheck::absent;
+  if (const auto revision = revision_in(write.context.value_or("")); revision && !wants_absent) {
     step.condition = wire::Condition::revision;
-    step.revision = *revision;
-  } else if (write.context) {
-    // The empty context has seen no value, so the write must not replace one.
+    step.revision = wire::revision_to_expect(*revision, write.precheck);
+  } else if (wants_absent || write.context) {
+    // The empty context has seen no value, so the write must not replace one either.
     step.condition = wire::Condition::absent;
   }
   return step;
 }
 
+wire::Put put_of(const Records& records, const RecordRequest& request) {
+  const Quorums& quorums = records.quorums;
+  return {.id = {},
+          .key = {records.bucket.id, request.key, request.sort_key},
+          .context = request.context ? BytesView(*request.context) : BytesView(),
+          .value = request.value,
+          .is_delete = request.kind == RequestKind::remove,
+          .w = quorums.w,
+          .durability = quorums.durability,
+          .time_to_live_ms = request.ttl_ms,
+          .sloppy = quorums.sloppy,
+          .is_change = request.kind == RequestKind::change,
+          // A weaker write must not weaken its precheck.
+          .r = request.precheck == wire::Precheck::none ? records.quorum_before_write() : quorums.r,
+          .expires_ms = request.expires_ms,
+          .precheck = request.precheck};
+}
+
 }  // namespace
 
 Result<void> Records::check(const RecordRequest& request) const {
+  if (request.kind == RequestKind::change && bucket.is_linearizable()) {
+    return invalid(
+        "to write a value, use PUT; in a linearizable bucket, add to a number with a step of "
+        "POST /v1/buckets/" +
+        bucket.name + "/transaction. Operations need a bucket that merges");
+  }
   if (request.kind == RequestKind::change && !bucket.is_merging()) {
     return invalid(
         "to write a value, use PUT; operations need a bucket that merges: cluster-admin bucket "
         "create NAME --resolver merge");
   }
   if (request.condition != wire::Condition::none && !bucket.is_linearizable()) {
+    const std::string other =
+        bucket.is_merging() ? ""
+                            : "; this bucket has the weaker precheck=absent and precheck=unchanged";
     return invalid(
         "conditions need a linearizable bucket: cluster-admin bucket create NAME --kind "
-        "linearizable");
+        "linearizable" +
+        other);
   }
   if (bucket.is_linearizable() && request.context && !request.context->empty() &&
       !revision_in(*request.context)) {
     return fail(ErrorCode::wrong_context, "the context belongs to another bucket");
   }
-  return {};
+  if (request.precheck == wire::Precheck::none) return {};
+  if (request.condition != wire::Condition::none) {
+    return invalid("give only one of precheck, If-Match and If-None-Match");
+  }
+  return wire::check_precheck(put_of(*this, request), bucket.resolver);
 }
 
 wire::Quorum Records::quorum_before_write() const {
@@ -124,18 +158,7 @@ void Records::write(const RecordRequest& request, Then then) const {
                      .stand_ins = reply->stand_ins,
                      .version = reply->version});
   };
-  const wire::Put put{.id = {},
-                      .key = {bucket.id, request.key, request.sort_key},
-                      .context = request.context ? BytesView(*request.context) : BytesView(),
-                      .value = request.value,
-                      .is_delete = request.kind == RequestKind::remove,
-                      .w = quorums.w,
-                      .durability = quorums.durability,
-                      .time_to_live_ms = request.ttl_ms,
-                      .sloppy = quorums.sloppy,
-                      .is_change = request.kind == RequestKind::change,
-                      .r = quorum_before_write(),
-                      .expires_ms = request.expires_ms};
+  const wire::Put put = put_of(*this, request);
   const service::RecordWrites writes{client, bucket, lifeline, session};
   if (request.context) return writes.with_context(put, std::move(take));
   writes.without_context(put, std::move(take));

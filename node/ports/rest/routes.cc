@@ -12,8 +12,9 @@ constexpr std::string_view reader_path = "/v1/buckets/{bucket}/readers/{reader}"
 
 constexpr Route all_routes[] = {
     {"GET", key_path, get_key, "sort_key key_encoding r sloppy format"},
-    {"PUT", key_path, put_key, "sort_key key_encoding r sloppy w durability ttl_ms", Body::value},
-    {"DELETE", key_path, delete_key, "sort_key key_encoding r sloppy w durability"},
+    {"PUT", key_path, put_key, "sort_key key_encoding r sloppy w durability ttl_ms precheck",
+     Body::value},
+    {"DELETE", key_path, delete_key, "sort_key key_encoding r sloppy w durability precheck"},
     {"POST", key_path, change_key, "sort_key key_encoding r sloppy w durability", Body::json},
     {"GET", "/v1/buckets/{bucket}/keys", read_range,
      "key from to prefix key_encoding descending only partition limit cursor r sloppy"},

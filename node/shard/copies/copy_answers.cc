@@ -103,7 +103,8 @@ replica::MintRequest mint_request(const coordinator::LocalPut& put, std::uint64_
           .trusted_until = put.trusted_until,
           .name = name,
           .must_not_run = put.must_not_run,
-          .forgotten = forgotten};
+          .forgotten = forgotten,
+          .precheck = put.put.precheck};
 }
 
 Result<void> check_backlog(const Store& store) {

@@ -33,7 +33,7 @@ bool says_more(const Error& error, const Error& earlier) {
 
 /// The state of one gather(). The callbacks of its requests keep it alive.
 struct Gatherer::Gathering {
-  /// One owner of a group of partitions, in the query of a session.
+  /// One owner of a group of partitions, in the query of a session or with `asks_all`.
   struct Seat {
     NodeId node;
     std::optional<index::Source> source;  // nullopt if the node's shards are unknown
@@ -53,6 +53,8 @@ struct Gatherer::Gathering {
   TimerId seat_timer = {};  // ends the wait for the owners beyond the quorum
   std::vector<Seat> seats = {};
   Answered answered = {};
+  bool gives_up = false;
+  std::shared_ptr<const Greeting> greeting = {};
   Error why = {.code = ErrorCode::unavailable,
                .message = "their copies cannot be read at the moment"};
 
@@ -67,6 +69,16 @@ struct Gatherer::Gathering {
   void on_reply(const index::Source& source, const Result<BytesView>& body) {
     auto page = body ? wire::decode<wire::IndexScanReply>(*body) : std::unexpected(body.error());
     if (!page) return on_failure(source, page.error());
+    if (greeting != nullptr &&
+        greeting->shards.at(source) != Greeting::State{page->incarnation, page->configurations}) {
+      return on_failure(source, {.code = ErrorCode::unavailable,
+                                 .message = "node " + short_name(source.node) +
+                                            " has changed its copies during the query"});
+    }
+    if (answered.greeting != nullptr) {
+      answered.greeting->shards[source] = {page->incarnation, page->configurations};
+      for (const wire::IndexEntry& mark : page->marks) answered.greeting->marks.emplace(mark.key);
+    }
     candidates.add(*page);
     answered.horizon_ms = std::min(answered.horizon_ms, page->horizon_ms);
     coverage.on_answer(source, std::move(page->configurations));
@@ -135,17 +147,19 @@ Result<void> Gatherer::plan(Gathering& gathering, const Request& request) {
       const NodeId node = owners.nodes.at(place);
       const std::uint16_t shards = shards_of(node);
       // An owner that is left out may have a value whose delete only one of the others has.
-      const bool is_wanted =
-          request.scan.for_session && (owners.groups.far() & coordinator::only(place)) == 0;
+      const bool is_near = (owners.groups.far() & coordinator::only(place)) == 0;
+      const bool is_wanted = request.asks_all || (request.scan.for_session && is_near);
       std::optional<index::Source> source;
       if (shards != 0) {
         source = {node, ShardIndex{static_cast<std::uint16_t>(group.front().value % shards)}};
+      }
+      if (source && (request.greeting == nullptr || request.greeting->shards.contains(*source))) {
         readers.push_back({.source = *source, .place = place, .is_wanted = is_wanted});
       }
-      if (!request.scan.for_session) continue;
+      if (!request.scan.for_session && !request.asks_all) continue;
       const bool may_answer =
           place == owners.self || placement.owners[place].reach < coordinator::Reach::silent;
-      gathering.seats.push_back({node, source, group, is_wanted, is_wanted && may_answer});
+      gathering.seats.push_back({node, source, group, is_near, is_wanted && may_answer});
     }
     gathering.coverage.add(group, readers, read.quorum);
     const auto named =
@@ -173,7 +187,12 @@ void Gatherer::gather(Request request, Done done) {
                                             .groups = std::move(groups),
                                             .candidates = index::Candidates(scan.descends),
                                             .done = std::move(done),
-                                            .timeout = request.timeout});
+                                            .timeout = request.timeout,
+                                            .greeting = request.greeting});
+  if (scan.asks_for_marks) {
+    gathering->answered.greeting = std::make_shared<Greeting>();
+    gathering->answered.greeting->epoch_hash = epoch.hash();
+  }
   if (auto planned = plan(*gathering, request); !planned) {
     return gathering->done(std::unexpected(std::move(planned).error()), {});
   }
@@ -186,13 +205,15 @@ void Gatherer::gather(Request request, Done done) {
   const auto timeout = std::chrono::ceil<std::chrono::milliseconds>(request.timeout);
   gathering->frame =
       wire::encode(scan, {.deadline_ms = static_cast<std::uint32_t>(timeout.count())});
-  gathering->hedge =
-      parts_.timers.start(stretched(limits::query_hedge_time), lifeline_.guard([this, gathering] {
+  gathering->hedge = parts_.timers.start(
+      std::max<Duration>(stretched(limits::query_hedge_time), request.hang_timeout),
+      lifeline_.guard([this, gathering, has_hang_timeout = request.hang_timeout != Duration()] {
         gathering->coverage.doubt_the_silent();
+        gathering->gives_up = has_hang_timeout;
         go_on(gathering);
         parts_.settle();
       }));
-  if (scan.for_session) {
+  if (scan.for_session || request.asks_all) {
     const Duration wait = std::min<Duration>(limits::session_spread_timeout, request.timeout / 4);
     gathering->seat_timer = parts_.timers.start(wait, lifeline_.guard([this, gathering] {
       for (Gathering::Seat& seat : gathering->seats) seat.is_awaited = false;
@@ -221,7 +242,7 @@ void Gatherer::go_on(const std::shared_ptr<Gathering>& gathering) {
     }
   }
   const auto uncovered = coverage.first_uncovered();
-  if (uncovered ? coverage.is_waiting() : gathering->awaits_seat()) return;
+  if (uncovered ? coverage.is_waiting() && !gathering->gives_up : gathering->awaits_seat()) return;
   parts_.timers.cancel(gathering->hedge);
   if (gathering->seat_timer.value != 0) parts_.timers.cancel(gathering->seat_timer);
   gathering->answered.unheard = gathering->unheard();

@@ -2,8 +2,11 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
+#include <vector>
 
 #include "base/wire/messages_indexes.h"
 #include "node/common/ring_view.h"
@@ -31,6 +34,18 @@ class Gatherer {
     ShardCalls& calls;
     std::function<void()> settle;  ///< see Shard::settle()
   };
+  /// The answers to a scan that asks for marks. A query of a linearizable bucket begins with it.
+  struct Greeting {
+    struct State {
+      std::uint64_t incarnation = 0;
+      std::vector<std::uint64_t> configurations;
+
+      bool operator==(const State&) const = default;
+    };
+    std::uint64_t epoch_hash = 0;
+    std::map<index::Source, State> shards;
+    std::set<Bytes> marks;  ///< the keys of the registers
+  };
   struct Request {
     const Bucket& bucket;
     wire::IndexScan scan;
@@ -39,6 +54,11 @@ class Gatherer {
     Duration timeout;
     coordinator::Breadth breadth = coordinator::Breadth::none;  ///< for a session, beside `r`
     const coordinator::Floors* floors = nullptr;  ///< if set, their unexcused() owners must answer
+    /// If set, only these shards count, and only while their state stays the same.
+    std::shared_ptr<const Greeting> greeting = {};
+    /// If not 0, the round fails after this time. A new greeting can then choose other shards.
+    Duration hang_timeout = {};
+    bool asks_all = false;  ///< asks the owners in all sites, and waits briefly for them
   };
   /// Says which owners have answered.
   struct Answered {
@@ -46,6 +66,7 @@ class Gatherer {
     /// The lowest horizon of the shards that have answered a session's query.
     std::uint64_t horizon_ms = UINT64_MAX;
     std::optional<session::NodeTags> unheard = {};  ///< as in session::Receipt
+    std::shared_ptr<Greeting> greeting = {};        ///< if the scan has asked for marks
   };
   using Done = std::move_only_function<void(Result<index::Candidates>, const Answered&)>;
 

@@ -5,18 +5,23 @@
 #include <utility>
 #include <vector>
 
+#include "base/codec.h"
 #include "base/planted.h"
 #include "base/wire/codec.h"
 #include "base/wire/feature_bits.h"
+#include "base/wire/inspect.h"
 #include "base/wire/stretched.h"
 #include "node/common/features.h"
 #include "node/index/query.h"
+#include "node/shard/queries/record_reads.h"
 #include "ring/indexes/definitions.h"
 #include "ring/sites.h"
-#include "storage/records/key.h"
 
 namespace coterie::queries {
 namespace {
+
+/// A shard seems to hang if a round takes this many times as long as the greeting, or as a hedge.
+constexpr int hanging_factor = 4;
 
 Error no_such_bucket() {
   return {.code = ErrorCode::unknown_bucket, .message = "the bucket does not exist"};
@@ -59,6 +64,11 @@ struct Queries::Running {
   std::optional<Error> error = {};
   bool is_weak = false;
   bool is_over_rate = false;  // the gets have used up the bucket's rate, so the page ends
+  bool is_linearizable = false;
+  std::shared_ptr<const Gatherer::Greeting> greeting = {};
+  Duration hang_timeout = {};  // with the shards of the first greeting
+  bool has_greeted_again = false;
+  bool reads_marks = false;  // `keys` are the marked registers, and no candidates
   // The rest is for a session.
   Bytes demand = {};
   std::optional<coordinator::Floors> floors = {};
@@ -147,8 +157,11 @@ void Queries::find(const wire::Find& find, Duration timeout, Then then) {
                                                    .deadline = now + time,
                                                    .then = std::move(then),
                                                    .timeout = after(time, id, &Queries::time_out)});
-  if (floors->is_session()) {
-    Running& running = *running_[id];
+  Running& running = *running_[id];
+  running.is_linearizable = epoch_->bucket(find.bucket)->is_linearizable();
+  if (running.is_linearizable) {
+    running.r = {wire::Quorum::quorum};
+  } else if (floors->is_session()) {
     running.demand = find.session;
     running.floors = *std::move(floors);
     // A later read of the session must not show a record that the query has shown as deleted.
@@ -212,8 +225,14 @@ void Queries::gather(std::uint64_t id) {
   }
   if (running.is_over_rate && running.query.has_advanced()) return finish(id);
   service_.admission().shares().work_for(running.bucket);
+  if (running.greeting != nullptr && running.greeting->epoch_hash != epoch_->hash()) {
+    running.greeting.reset();
+  }
   wire::IndexScan scan = running.query.scan();
+  scan.asks_for_marks = running.is_linearizable && running.greeting == nullptr;
   scan.for_session = running.floors.has_value();
+  // A second greeting asks all owners, so that its rounds can hedge.
+  const bool asks_all = scan.asks_for_marks && running.has_greeted_again;
   const coordinator::Now time = service_.now();
   if (time.is_clock_verified && time.is_clock_agreed) {
     scan.now_ms = coordinator::milliseconds_of(std::min(time.wall, time.trusted_until));
@@ -227,7 +246,12 @@ void Queries::gather(std::uint64_t id) {
        .partition_key = running.partition_key,
        .timeout = std::min<Duration>(stretched(limits::query_try_time), running.deadline - now),
        .breadth = running.breadth,
-       .floors = running.needs_unexcused ? &*running.floors : nullptr},
+       .floors = running.needs_unexcused ? &*running.floors : nullptr,
+       .greeting = is_planted("index without greeting") ? nullptr : running.greeting,
+       .hang_timeout = running.greeting != nullptr && !running.has_greeted_again
+                           ? running.hang_timeout
+                           : Duration(),
+       .asks_all = asks_all},
       [this, id](Result<index::Candidates> found, const Gatherer::Answered& answered) {
         on_gathered(id, std::move(found), answered);
       });
@@ -238,6 +262,11 @@ void Queries::on_gathered(std::uint64_t id, Result<index::Candidates> candidates
   if (!running_.contains(id)) return;
   Running& running = *running_.at(id);
   if (!candidates) {
+    if (std::exchange(running.greeting, nullptr) != nullptr &&
+        !std::exchange(running.has_greeted_again, true)) {
+      after({}, id, &Queries::gather);
+      return;
+    }
     // A short build or a change of owners ends soon.
     const Instant until = std::min(running.began + stretched(limits::query_try_time),
                                    running.began + (running.deadline - running.began) / 2);
@@ -253,7 +282,19 @@ void Queries::on_gathered(std::uint64_t id, Result<index::Candidates> candidates
     after(pause, id, &Queries::gather);
     return;
   }
-  running.is_weak = running.is_weak || answered.is_weak;
+  if (answered.greeting != nullptr) {
+    running.greeting = answered.greeting;
+    running.hang_timeout = hanging_factor * std::max<Duration>(clock_.now() - running.began,
+                                                               stretched(limits::query_hedge_time));
+    running.keys.assign(answered.greeting->marks.begin(), answered.greeting->marks.end());
+    if (is_planted("query ignores marks")) running.keys.clear();
+    std::erase_if(running.keys, [](const Bytes& key) { return !index::parts_of_record(key); });
+    running.next_key = 0;
+    running.reads_marks = true;
+    after({}, id, &Queries::get_records);
+    return;
+  }
+  running.is_weak = running.is_weak || (answered.is_weak && !running.is_linearizable);
   if (running.floors && !meets_floors(running, answered)) {
     after({}, id, &Queries::gather);
     return;
@@ -270,17 +311,10 @@ void Queries::on_gathered(std::uint64_t id, Result<index::Candidates> candidates
 void Queries::get_records(std::uint64_t id) {
   Running& running = *running_.at(id);
   while (!running.error && running.next_key < running.keys.size() &&
-         running.gets < limits::query_gets && running.query.needs(running.next_key)) {
-    const std::size_t place = running.next_key++;
-    const KeyParts key = decode_key(running.keys[place]).value();
+         running.gets < limits::query_gets &&
+         (running.reads_marks || running.query.needs(running.next_key))) {
     ++running.gets;
-    requests_->get_after_read(
-        {.key = {key.bucket, key.partition_key, key.sort_key},
-         .r = is_planted("index weak get") ? wire::Quorum{1} : running.r,
-         // A fallback may not know that the record exists.
-         .sloppy = wire::Sloppy::no,
-         .session = running.demand},
-        lifeline_.guard([this, id, place](const auto& reply) { on_record(id, place, reply); }));
+    get_record(id, running, running.next_key++);
   }
   if (running.gets > 0) return;
   if (const Bucket* bucket = epoch_->bucket(running.bucket)) {
@@ -288,9 +322,36 @@ void Queries::get_records(std::uint64_t id) {
     running.is_over_rate = !service_.admission().charge_query(*bucket, requests);
   }
   if (running.error) return finish(id, std::move(running.error));
-  running.query.end_round();
+  if (!std::exchange(running.reads_marks, false)) running.query.end_round();
   gather(id);
   service_.settle();
+}
+
+void Queries::get_record(std::uint64_t id, Running& running, std::size_t place) {
+  if (running.is_linearizable) {
+    auto take = [this, id, place](const Result<wire::ApplyReply>& reply) {
+      const auto found = record_in(reply);
+      if (!found) return on_record(id, place, std::unexpected(found.error()));
+      Bytes context;
+      ByteWriter(context).u64(found->revision);
+      wire::GetReply record{.context = context};
+      if (found->is_present) {
+        record.siblings.push_back(
+            {.value = found->value, .timestamp = {}, .expires_ms = found->expires_ms});
+      }
+      on_record(id, place, record);
+    };
+    const BytesView function = running.reads_marks ? wire::inspect_function : "batch";
+    return requests_->apply(read_of(running.keys[place], function), lifeline_.guard(take));
+  }
+  const KeyParts key = index::parts_of_record(running.keys[place]).value();
+  requests_->get_after_read(
+      {.key = {key.bucket, key.partition_key, key.sort_key},
+       .r = is_planted("index weak get") ? wire::Quorum{1} : running.r,
+       // A fallback may not know that the record exists.
+       .sloppy = wire::Sloppy::no,
+       .session = running.demand},
+      lifeline_.guard([this, id, place](const auto& reply) { on_record(id, place, reply); }));
 }
 
 void Queries::on_record(std::uint64_t id, std::size_t place, const Result<wire::GetReply>& reply) {
@@ -303,7 +364,7 @@ void Queries::on_record(std::uint64_t id, std::size_t place, const Result<wire::
     const auto receipt = session::decode_receipt(reply->receipt);
     receipt ? running.receipt.add(*receipt) : void(error = receipt.error());
   }
-  if (!error) running.query.on_record(running.keys[place], *reply, reader_);
+  if (!error && !running.reads_marks) running.query.on_record(running.keys[place], *reply, reader_);
   if (!running.error) running.error = std::move(error);
   get_records(id);
 }

@@ -19,7 +19,8 @@ class Query;
 namespace coterie::queries {
 
 /// Coordinates the queries of one shard's clients. Each round of a query gathers entries from the
-/// owners, and then gets the records that they name (index::Query). Used by one thread.
+/// owners, and then gets the records that they name (index::Query). In a linearizable bucket, a
+/// page first gathers marks, and reads those registers. Used by one thread.
 class Queries final : public index::Finder {
  public:
   struct Parts {
@@ -49,6 +50,7 @@ class Queries final : public index::Finder {
                    const Gatherer::Answered& answered);
   [[nodiscard]] bool meets_floors(Running& running, const Gatherer::Answered& answered);
   void get_records(std::uint64_t id);
+  void get_record(std::uint64_t id, Running& running, std::size_t place);
   void on_record(std::uint64_t id, std::size_t place, const Result<wire::GetReply>& reply);
   void time_out(std::uint64_t id);
   TimerId after(Duration pause, std::uint64_t id, void (Queries::*step)(std::uint64_t));

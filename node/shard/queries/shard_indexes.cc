@@ -40,9 +40,12 @@ ShardIndexes::ShardIndexes(Parts parts)
                                     "shard " + std::to_string(parts_.shard.value) + " " + what);
                   }}),
       walker_({parts_.clock, parts_.timers, parts_.store}, [this] { fetch(); }),
-      saving_(parts_.clock, parts_.timers, [this] {
-        if (!indexes_.save()) wake();
-      }) {
+      saving_(parts_.clock, parts_.timers,
+              [this] {
+                if (!indexes_.save()) wake();
+              }),
+      eraser_(
+          {parts_.timers, parts_.store, indexes_, std::move(parts_.requests), [this] { wake(); }}) {
   parts_.held.writer().set_indexes(indexes_);
   indexes_.set_work_handler([this] { wake(); });
   if (ShardCounts* counts = parts_.store.counts()) {
@@ -62,6 +65,7 @@ void ShardIndexes::set_epoch(std::shared_ptr<const Epoch> epoch) {
 void ShardIndexes::wake() {
   saving_.set(parts_.clock.now() + limits::index_save_period);
   if (steps_.has_work()) walker_.wake_after(Duration::zero());
+  eraser_.wake();
 }
 
 void ShardIndexes::fetch() {
@@ -77,6 +81,7 @@ void ShardIndexes::take_step() {
     pause = steps_.step() ? Duration(step_pause) : limits::full_retry;
   }
   if (steps_.has_work()) walker_.wake_after(pause);
+  eraser_.wake();
 }
 
 wire::FieldSample ShardIndexes::sample(const Index& definition, std::size_t field) {
@@ -115,16 +120,31 @@ Result<void> ShardIndexes::read(const wire::IndexScan& scan, index::KeptIndex::P
   const Epoch& epoch = parts_.held.epoch();
   const Bucket* bucket = epoch.bucket(scan.bucket);
   const Durability durability = bucket == nullptr ? Durability::interval : bucket->durability;
+  const auto& watch = indexes_.kept().at(scan.index).watch;
+  if (watch != nullptr) {
+    if (watch->incarnation == 0) watch->incarnation = parts_.run.value + ++incarnations_;
+    out.reply.incarnation = watch->incarnation;
+  }
+  const auto counts = [&](const replica::PartitionCopy& copy) {
+    if (watch == nullptr || is_planted("index copy without votes"))
+      return answers_gets(copy, durability);
+    const wire::ReplicaScope own{.partition = copy.partition(),
+                                 .configuration = copy.configuration(),
+                                 .generation = copy.generation()};
+    // A single register may have lost its vote, too.
+    return copy.lost_votes_in().value == 0 &&
+           parts_.held.find_voter(own, replica::Use::read).has_value();
+  };
   const std::vector<ConfigurationNumber>& expected = epoch.contents().configurations;
   bool is_as_expected = scan.epoch_hash == epoch.hash();
   for (PartitionId at; is_as_expected && at.value < expected.size(); ++at.value) {
     const replica::PartitionCopy* copy = parts_.held.copy(at);
-    is_as_expected = copy == nullptr || (answers_gets(*copy, durability) &&
-                                         copy->configuration() == expected[at.value]);
+    is_as_expected =
+        copy == nullptr || (counts(*copy) && copy->configuration() == expected[at.value]);
   }
   for (PartitionId at; !is_as_expected && at.value < expected.size(); ++at.value) {
     const replica::PartitionCopy* copy = parts_.held.copy(at);
-    const bool answers = copy != nullptr && answers_gets(*copy, durability);
+    const bool answers = copy != nullptr && counts(*copy);
     out.reply.configurations.push_back(answers ? copy->configuration().value : 0);
   }
   return {};

@@ -10,6 +10,7 @@
 #include "node/index/index_steps.h"
 #include "node/index/indexes.h"
 #include "node/shard/copies/held_copies.h"
+#include "node/shard/queries/eraser.h"
 #include "storage/walker.h"
 
 namespace coterie::queries {
@@ -20,6 +21,7 @@ class ShardIndexes {
  public:
   struct Parts {
     NodeId self;
+    RunId run;
     ShardIndex shard;
     const Clock& clock;
     Timers& timers;  ///< those of the BackgroundBudget
@@ -27,6 +29,7 @@ class ShardIndexes {
     Log& log;
     HeldCopies& held;
     std::function<void(std::span<unsigned char>)> fill_secret;
+    std::unique_ptr<service::LocalClient> requests;  ///< for the Eraser
   };
 
   explicit ShardIndexes(Parts parts);
@@ -54,6 +57,8 @@ class ShardIndexes {
   index::IndexSteps steps_;
   Walker walker_;
   Alarm saving_;
+  Eraser eraser_;
+  std::uint64_t incarnations_ = 0;
 };
 
 }  // namespace coterie::queries

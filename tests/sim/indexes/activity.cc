@@ -4,6 +4,7 @@
 #include <array>
 #include <chrono>
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -24,7 +25,6 @@ namespace {
 constexpr const char* catalog_index_name = "by_tag";
 constexpr std::chrono::milliseconds catalog_call_time = 3s;
 constexpr std::size_t catalog_records_most = 60;
-constexpr std::size_t catalog_partition_keys = 15;
 constexpr std::size_t catalog_open_searches = 4;
 constexpr std::uint64_t catalog_tags = 7;
 /// The numbers have one or two digits, so their order is not that of their texts.
@@ -41,12 +41,17 @@ struct CatalogKind {
   const char* bucket;
   Resolver resolver;
   wire::ValueType type;  // a text is JSON
+  BucketKind kind = BucketKind::eventual;
+  std::size_t partition_keys = 15;
 };
 constexpr CatalogKind catalog_kinds[] = {
     {"indexes-siblings", Resolver::siblings, wire::ValueType::text},
     {"indexes-lww", Resolver::lww, wire::ValueType::text},
     {"indexes-sets", Resolver::merge, wire::ValueType::set},
     {"indexes-maps", Resolver::merge, wire::ValueType::map},
+    {"indexes-registers", Resolver::siblings, wire::ValueType::text, BucketKind::linearizable, 30},
+    // These registers have many pages.
+    {"indexes-pages", Resolver::siblings, wire::ValueType::text, BucketKind::linearizable, 2},
 };
 
 Catalog::Values catalog_values_in(const std::vector<client::Sibling>& siblings) {
@@ -125,7 +130,8 @@ class CatalogClients {
   void judge_searches() const {
     const Catalog::Promises promises{
         .quorums_meet = !scene_.has_silent_loss(),
-        .may_misorder = kind_.resolver == Resolver::lww && scene_.history.has_wrong_clocks};
+        .may_misorder = kind_.resolver == Resolver::lww && scene_.history.has_wrong_clocks,
+        .has_wrong_clocks = scene_.history.has_wrong_clocks};
     for (const Catalog::Search& search : catalog_.searches) {
       if (search.outcome != Outcome::done) continue;
       scene_.report(catalog_.judge(search, promises));
@@ -139,8 +145,8 @@ class CatalogClients {
   [[nodiscard]] client::Key key_of(const Catalog::Name& name) const {
     return {catalog_.bucket, name.first, name.second};
   }
-  [[nodiscard]] static Bytes partition_key_at(std::uint64_t number) {
-    return std::string("key-") + std::to_string(number % catalog_partition_keys);
+  [[nodiscard]] Bytes partition_key_at(std::uint64_t number) const {
+    return std::string("key-") + std::to_string(number % kind_.partition_keys);
   }
   [[nodiscard]] Bytes some_tag() { return catalog_tag(random_.below(catalog_tags)); }
   void tell(const std::string& what) const { scene_.cluster.story().tell(catalog_.bucket, what); }
@@ -178,7 +184,9 @@ class CatalogClients {
     if (!busy_.insert(name).second) return;
     // A change of a merging bucket begins with a read of its own.
     if (kind_.resolver == Resolver::merge) return change(name);
-    if (kind_.resolver == Resolver::siblings && random_.chance(0.2)) {
+    if (kind_.kind == BucketKind::linearizable) {
+      if (random_.chance(0.5)) return transact(name);
+    } else if (kind_.resolver == Resolver::siblings && random_.chance(0.2)) {
       return put(name, nullptr);
     }
     host_.core.get(key_of(name), {.deadline = catalog_call_time},
@@ -219,7 +227,41 @@ class CatalogClients {
     return json;
   }
 
-  Bytes padding() { return Bytes(random_.chance(0.1) ? limits::large_value_bytes : 1, 'x'); }
+  Bytes padding() {
+    const std::size_t usual = kind_.partition_keys < 5 ? limits::register_page_bytes / 3 : 1;
+    return Bytes(random_.chance(0.1) ? limits::large_value_bytes : usual, 'x');
+  }
+
+  /// Writes this record and up to two others. Some of them expire.
+  void transact(const Catalog::Name& first) {
+    std::vector<Catalog::Name> names = {first};
+    for (int i = 0; i < 2; ++i) {
+      const Catalog::Name& other = names_[static_cast<std::size_t>(random_.below(names_.size()))];
+      if (busy_.insert(other).second) names.push_back(other);
+    }
+    client::Transaction transaction{.bucket = catalog_.bucket};
+    std::vector<std::function<void(const Error*)>> ends;
+    for (const Catalog::Name& name : names) {
+      const Catalog::Values values =
+          random_.chance(0.15) ? Catalog::Values() : Catalog::Values{new_json()};
+      const std::chrono::milliseconds life(random_.chance(0.25) ? 1 + random_.below(4000) : 0);
+      transaction.steps.push_back(
+          {name.first, values.empty() ? client::Change::remove(name.second)
+                                      : client::Change::put(name.second, *values.begin(), life)});
+      ends.push_back(note_write(name, values, true));
+      if (values.empty() || life == 0ms) continue;
+      catalog_.records[name].back().time_to_live = life;
+      ++scene_.tally["indexed records with an expiry"];
+    }
+    host_.core.transact(std::move(transaction), {.deadline = catalog_call_time},
+                        [this, ends](const Result<client::Applied>& result) {
+                          for (const auto& end : ends) end(result ? nullptr : &result.error());
+                          if (!result) return;
+                          ++scene_.tally["transactions beside queries"];
+                          // The other registers are still locked.
+                          if (!is_stopped_) begin_search();
+                        });
+  }
 
   void change(const Catalog::Name& name) {
     client::ValueChange operations;
@@ -241,22 +283,31 @@ class CatalogClients {
     send(name, operations.of(key_of(name)), std::move(values), sees_all);
   }
 
-  void send(const Catalog::Name& name, client::Write request, Catalog::Values values,
-            bool replaces) {
+  /// Returns the function to call at the end of the write, with its error or with null.
+  std::function<void(const Error*)> note_write(const Catalog::Name& name, Catalog::Values values,
+                                               bool replaces) {
     const std::string what = "the write of " + name.first + "/" + name.second;
     std::string shown;
     for (const Bytes& value : values) shown.append(" ").append(value.substr(0, 40));
     tell(what + " begins:" + (values.empty() ? " a delete" : shown));
     Catalog::Write& write = catalog_.records[name].emplace_back(
         Catalog::Write{{.begin = scene_.now()}, std::move(values), replaces});
+    return [this, &write, name, what](const Error* error) {
+      tell(what + (error == nullptr ? " is done" : " fails: " + error->message));
+      write.end = scene_.now();
+      write.outcome = error == nullptr           ? Outcome::done
+                      : client::in_doubt(*error) ? Outcome::unknown
+                                                 : Outcome::refused;
+      busy_.erase(name);
+    };
+  }
+
+  void send(const Catalog::Name& name, client::Write request, Catalog::Values values,
+            bool replaces) {
+    auto end = note_write(name, std::move(values), replaces);
     host_.core.write(std::move(request), {.deadline = catalog_call_time},
-                     [this, &write, name, what](const Result<client::PutResult>& result) {
-                       tell(what + (result ? " is done" : " fails: " + result.error().message));
-                       write.end = scene_.now();
-                       write.outcome = result                             ? Outcome::done
-                                       : client::in_doubt(result.error()) ? Outcome::unknown
-                                                                          : Outcome::refused;
-                       busy_.erase(name);
+                     [end](const Result<client::PutResult>& result) {
+                       end(result ? nullptr : &result.error());
                      });
   }
 
@@ -357,14 +408,18 @@ class CatalogClients {
 
 class IndexActivity final : public Activity {
  public:
-  explicit IndexActivity(Scene& scene)
-      : scene_(scene), host_(scene.cluster, 0, scene.random.fork(), scene.lasting_site()) {}
+  IndexActivity(Scene& scene, BucketKind kind)
+      : scene_(scene),
+        kind_(kind),
+        host_(scene.cluster, 0, scene.random.fork(), scene.lasting_site()) {}
   ~IndexActivity() override { host_.core.close(); }
 
   void prepare() override {
     scene_.amend([this](EpochContents& next) {
       for (const CatalogKind& kind : catalog_kinds) {
-        Bucket bucket = *scene_.epoch().bucket(lww_bucket);
+        if (kind.kind != kind_) continue;
+        Bucket bucket =
+            *scene_.epoch().bucket(kind_ == BucketKind::eventual ? lww_bucket : register_bucket);
         bucket.name = kind.bucket;
         bucket.resolver = kind.resolver;
         bucket.sloppy = false;
@@ -372,7 +427,9 @@ class IndexActivity final : public Activity {
         check(create_bucket(next, bucket).has_value(), "the bucket can be created");
       }
     });
-    for (const CatalogKind& kind : catalog_kinds) clients_.emplace_back(scene_, host_, kind);
+    for (const CatalogKind& kind : catalog_kinds) {
+      if (kind.kind == kind_) clients_.emplace_back(scene_, host_, kind);
+    }
   }
   void start() override { std::ranges::for_each(clients_, &CatalogClients::start); }
   void stop() override { std::ranges::for_each(clients_, &CatalogClients::stop); }
@@ -404,14 +461,15 @@ class IndexActivity final : public Activity {
   }
 
   Scene& scene_;
+  BucketKind kind_;
   SdkHost host_;
   std::deque<CatalogClients> clients_;
 };
 
 }  // namespace
 
-std::unique_ptr<Activity> make_indexes(Scene& scene) {
-  return std::make_unique<IndexActivity>(scene);
+std::unique_ptr<Activity> make_indexes(Scene& scene, BucketKind kind) {
+  return std::make_unique<IndexActivity>(scene, kind);
 }
 
 }  // namespace coterie::sim

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "tests/sim/nodes/story.h"
+#include "tests/sim/ranges/series.h"
 
 namespace coterie::sim {
 namespace {
@@ -25,6 +26,7 @@ ReadableValues readable_during(const Catalog::Call& query, const std::deque<Cata
   ReadableValues out{.values = {}, .is_certain = promises.quorums_meet};
   Catalog::Values unsettled;
   bool has_delete = false;
+  const Catalog::Write* last_settled = nullptr;
   for (const Catalog::Write& write : writes) {
     if (write.outcome == Outcome::refused || write.begin > query.end) continue;
     const bool is_settled = write.outcome == Outcome::done && write.end < query.begin;
@@ -33,6 +35,16 @@ ReadableValues readable_during(const Catalog::Call& query, const std::deque<Cata
     // A write in doubt may take effect at any later time.
     (is_settled ? out.values : unsettled).insert(write.values.begin(), write.values.end());
     has_delete = has_delete || write.values.empty();
+    if (is_settled) last_settled = &write;
+  }
+  if (last_settled != nullptr && last_settled->time_to_live != Duration()) {
+    const Catalog::Write& write = *last_settled;
+    const bool has_clocks = promises.quorums_meet && !promises.has_wrong_clocks;
+    if (has_clocks && write.end + write.time_to_live + Series::clock_slack < query.begin) {
+      out.values.clear();
+    } else if (!has_clocks || write.begin + write.time_to_live < query.end + Series::clock_slack) {
+      out.is_certain = false;
+    }
   }
   out.values.merge(unsettled);
   return out;

@@ -31,8 +31,9 @@ struct Catalog {
     Outcome outcome = Outcome::pending;
   };
   struct Write : Call {
-    Values values;          ///< empty for a delete
-    bool replaces = false;  ///< it has seen all earlier acknowledged writes, and replaces them
+    Values values;               ///< empty for a delete
+    bool replaces = false;       ///< it has seen all earlier acknowledged writes, and replaces them
+    Duration time_to_live = {};  ///< only of a write that replaces; zero is for ever
   };
   /// A query's conditions. An empty text is no condition.
   struct Filter {
@@ -56,6 +57,7 @@ struct Catalog {
     bool quorums_meet = true;
     /// If true, a delete may win against a later put, because of their timestamps.
     bool may_misorder = false;
+    bool has_wrong_clocks = false;  ///< a value may then expire at any time
   };
 
   std::string bucket;

@@ -11,7 +11,7 @@ namespace {
 constexpr std::array feature_names = {"records",   "registers", "overwrites", "transactions",
                                       "files",     "feeds",     "backups",    "merging",
                                       "autopilot", "large",     "disks",      "ranges",
-                                      "indexes",   "sessions",  "races"};
+                                      "indexes",   "sessions",  "races",      "register-indexes"};
 
 /// Simulated disks are in memory, and a log fills each new segment with zeros.
 constexpr std::size_t small_segment_bytes = 1U << 20;
@@ -236,6 +236,9 @@ Recipe mixed_recipe(std::uint64_t seed) {
     recipe.features.insert(Feature::ranges);
   }
   if (may_have && Random(seed ^ 0x696e6478).chance(0.5)) recipe.features.insert(Feature::indexes);
+  if (may_have && Random(seed ^ 0x72656769).chance(0.3)) {
+    recipe.features.insert(Feature::register_indexes);
+  }
   if (may_have && Random(seed ^ 0x73657373).chance(0.5)) recipe.features.insert(Feature::sessions);
   if (may_have && !recipe.has_trials() && Random(seed ^ 0x72616365).chance(0.5)) {
     recipe.features.insert(Feature::races);
@@ -427,6 +430,13 @@ Recipe indexes_recipe(std::uint64_t seed) {
   if (random.chance(0.5)) recipe.storm.change_chance = 0.25;
   if (seed % 4 == 2) allow_damage(recipe);
   add_episodes(recipe, Episode::storm, 1);
+  return recipe;
+}
+
+Recipe register_indexes_recipe(std::uint64_t seed) {
+  Recipe recipe = indexes_recipe(seed);
+  recipe.features.erase(Feature::indexes);
+  recipe.features.insert(Feature::register_indexes);
   return recipe;
 }
 

@@ -23,12 +23,13 @@ enum class Feature : std::uint8_t {
   backups,  // only in backups_recipe(): other oracles do not allow for the pause of a snapshot
   merging,  // counters, sets and maps
   autopilot,
-  large,     // changes that store their pages before they commit
-  disks,     // bad disks and wrong clocks, and the truth of status and guards
-  ranges,    // scans and deletes of ranges
-  indexes,   // queries, while indexes come and go
-  sessions,  // reads with R = 1 that must not go backwards
-  races,     // the HTTP port's code and the SDK, which write and delete the same records
+  large,             // changes that store their pages before they commit
+  disks,             // bad disks and wrong clocks, and the truth of status and guards
+  ranges,            // scans and deletes of ranges
+  indexes,           // queries, while indexes come and go
+  sessions,          // reads with R = 1 that must not go backwards
+  races,             // the HTTP port's code and the SDK, which write and delete the same records
+  register_indexes,  // queries beside transactions in a linearizable bucket
 };
 
 /// What happens to the cluster while the clients work.
@@ -145,6 +146,7 @@ struct Recipe {
 /// In every second seed, the shards are so busy that buckets wait for their shares.
 [[nodiscard]] Recipe ranges_recipe(std::uint64_t seed);
 [[nodiscard]] Recipe indexes_recipe(std::uint64_t seed);
+[[nodiscard]] Recipe register_indexes_recipe(std::uint64_t seed);
 [[nodiscard]] Recipe sessions_recipe(std::uint64_t seed);
 [[nodiscard]] Recipe autopilot_recipe(std::uint64_t seed);
 [[nodiscard]] Recipe disks_recipe(std::uint64_t seed);

@@ -99,7 +99,9 @@ class MixRun {
       case Feature::ranges:
         return make_ranges(scene_);
       case Feature::indexes:
-        return make_indexes(scene_);
+        return make_indexes(scene_, BucketKind::eventual);
+      case Feature::register_indexes:
+        return make_indexes(scene_, BucketKind::linearizable);
       case Feature::sessions:
         return make_sessions(scene_);
       case Feature::autopilot: {

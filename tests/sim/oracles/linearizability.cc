@@ -162,6 +162,8 @@ std::string text(const client::Change& step) {
       return out + " if at " + std::to_string(step.condition.at);
     case wire::Condition::value:
       return out + " if " + step.condition.expected;
+    case wire::Condition::bounds:
+      return out + " if within bounds";
   }
   return out;
 }

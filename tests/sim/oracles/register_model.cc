@@ -63,6 +63,11 @@ bool RegisterModel::holds(const client::Change& step) {
                         : step.condition.at == 0;
     case wire::Condition::value:
       return is_present && record->second.value == step.condition.expected;
+    case wire::Condition::bounds: {
+      const wire::Bounds bounds = wire::decode_bounds(step.condition.expected).value();
+      const auto number = is_present ? std::stoll(record->second.value) : 0;
+      return bounds.at_least <= number && number <= bounds.at_most;
+    }
   }
   return false;
 }

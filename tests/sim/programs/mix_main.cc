@@ -122,6 +122,13 @@ constexpr Floor indexes_floors[] = {
     {"indexes created", 28},
     {"indexes dropped", 3},
 };
+constexpr Floor register_indexes_floors[] = {
+    {"queries judged", 1000},
+    {"transactions beside queries", 1000},
+    {"indexed records with an expiry", 500},
+    {"found records compared with gets", 300},
+    {"indexes created", 16},
+};
 constexpr Floor sessions_floors[] = {
     {"reads of sessions judged", 10000},
     {"ranges of sessions", 200},
@@ -163,6 +170,7 @@ constexpr Focus focuses[] = {
     {"merging", merging_recipe, merging_floors, 16},
     {"ranges", ranges_recipe, ranges_floors, 8},
     {"indexes", indexes_recipe, indexes_floors, 8},
+    {"register-indexes", register_indexes_recipe, register_indexes_floors, 8},
     {"sessions", sessions_recipe, sessions_floors, 8},
     {"autopilot", autopilot_recipe, autopilot_floors, 11},
     {"disks", disks_recipe, disks_floors, 20},
@@ -171,7 +179,7 @@ constexpr Focus focuses[] = {
 
 constexpr const char* mix_usage =
     "--focus NAME: all (the default), files, feed, sites, ports, backups, merging, autopilot,\n"
-    "  races, large, ranges, indexes, sessions, disks or lost-notes\n"
+    "  races, large, ranges, indexes, register-indexes, sessions, disks or lost-notes\n"
     "--minutes M: run fresh seeds, or those from --first on, for this time; go on after a crash\n"
     "--jobs J: with --minutes, how many seeds run at once\n";
 

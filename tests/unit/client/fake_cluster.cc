@@ -65,15 +65,15 @@ ConnectionId FakeCluster::dial(const Address& to, const wire::Hello& ours) {
     if (is_deaf[*node]) return;
     found->second.is_open = true;
     const auto& theirs = *node == 0 && other_cluster ? other_cluster : epoch;
-    handler_->on_open(id,
-                      {.role = wire::Role::client,
-                       .cluster = theirs->cluster(),
-                       .node = this->id(*node),
-                       .run = runs[*node],
-                       .shards = 2,
-                       .features = is_old[*node] ? 0
-                                                 : wire::ranges_feature | wire::indexes_feature |
-                                                       wire::sessions_feature});
+    handler_->on_open(
+        id, {.role = wire::Role::client,
+             .cluster = theirs->cluster(),
+             .node = this->id(*node),
+             .run = runs[*node],
+             .shards = 2,
+             .features = is_old[*node] ? 0
+                                       : wire::ranges_feature | wire::indexes_feature |
+                                             wire::sessions_feature | wire::conditions_feature});
     if (!connections_.contains(id)) return;
     for (auto& frame : std::exchange(connections_[id].waiting, {})) arrive(id, std::move(frame));
   });

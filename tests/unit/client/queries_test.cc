@@ -181,6 +181,17 @@ TEST_CASE_FIXTURE(Queries, "queries: a page says whether it is weak") {
   }
 }
 
+TEST_CASE_FIXTURE(Queries, "queries: an empty page says if the bounds are swapped") {
+  query.from = 5;
+  query.to = 20;
+  CHECK(find()->warning.empty());
+  std::swap(query.from, query.to);
+  CHECK(find()->warning.contains("swap"));
+  query.from = "10";
+  query.to = "9";
+  CHECK(find()->warning.empty());
+}
+
 TEST_CASE_FIXTURE(Queries, "queries: an older node never gets one") {
   cluster.is_old = {true, true, true};
   CHECK(refusal().code == ErrorCode::unsupported_version);

@@ -95,6 +95,26 @@ TEST_CASE("a change carries its operations, context and quorum, and returns its 
             .only_seen = true});
 }
 
+TEST_CASE("a write with a precheck goes to the first owner that knows it, and never runs twice") {
+  for (const std::size_t old_owners : {0U, 1U, 2U}) {
+    MergingBench bench;
+    CAPTURE(old_owners);
+    const auto owners = bench.owners("k");
+    for (std::size_t i = 0; i < old_owners; ++i) bench.cluster.is_old[owners[i]] = true;
+    answer_in_turn(bench, {Answer::hang_up(), Answer::of(wire::PutReply{})});
+    const auto put = bench.put("k", "v", {.precheck = client::Precheck::absent});
+    const auto& sent = bench.cluster.requests;
+    if (old_owners == owners.size()) {
+      CHECK((!put && put.error().code == ErrorCode::unsupported_version && sent.empty()));
+      continue;
+    }
+    REQUIRE((put && sent.size() == 2));
+    CHECK((sent[0].node == owners[old_owners] && sent[1].node == sent[0].node));
+    CHECK((sent[0].put().precheck == wire::Precheck::absent && !sent[0].put().is_retry));
+    CHECK((sent[1].put().is_retry && sent[1].put().id == sent[0].put().id));
+  }
+}
+
 TEST_CASE("the client refuses a change that could do harm, and sends nothing") {
   MergingBench bench;
   const auto code = [&](const char* bucket, const ValueChange& change, bool replaces = false) {

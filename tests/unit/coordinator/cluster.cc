@@ -77,7 +77,9 @@ Result<LocalMinted> Node::mint(const wire::ReplicaScope& scope, const LocalPut& 
                                                   .resolver = put.resolver,
                                                   .now = put.now,
                                                   .is_change = put.put.is_change,
-                                                  .must_not_run = put.must_not_run});
+                                                  .trusted_until = put.trusted_until,
+                                                  .must_not_run = put.must_not_run,
+                                                  .precheck = put.put.precheck});
   if (!minted) return std::unexpected(minted.error());
   if (!minted->is_known) {
     records[Bytes(put.key)] = minted->record;
@@ -446,7 +448,8 @@ std::uint64_t Cluster::put(std::size_t at, BytesView key, BytesView value,
                               .is_change = options.is_change,
                               .is_retry = options.is_retry,
                               .session = options.session,
-                              .age_ms = options.age_ms},
+                              .age_ms = options.age_ms,
+                              .precheck = options.precheck},
                     now);
   });
 }

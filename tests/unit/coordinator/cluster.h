@@ -248,6 +248,7 @@ struct PutOptions {
   bool is_retry = false;
   BytesView session = {};
   std::uint32_t age_ms = 0;
+  wire::Precheck precheck = wire::Precheck::none;
 };
 
 struct ApplyOptions {

@@ -1,7 +1,7 @@
 unit_coordinator = executable('unit_coordinator',
   'apply_test.cc', 'change_test.cc', 'cluster.cc', 'get_test.cc', 'merging_test.cc', 'parts_test.cc',
-  'purge_test.cc', 'put_test.cc', 'random_test.cc', 'retry_test.cc', 'scan_test.cc', 'session_test.cc',
-  'stand_in_test.cc', 'session_get_test.cc',
+  'precheck_test.cc', 'purge_test.cc', 'put_test.cc', 'random_test.cc', 'retry_test.cc', 'scan_test.cc',
+  'session_test.cc', 'stand_in_test.cc', 'session_get_test.cc',
   implicit_include_directories: false, override_options: unit_options,
   dependencies: [unit_main, base, wire, ring, redis_formats, storage, coordinator, replica])
 test('unit coordinator', unit_coordinator)

@@ -148,7 +148,8 @@ class Copy {
   }
 
   [[nodiscard]] bool has_work() const { return steps_->has_work(); }
-  void step() { check(steps_->step().has_value(), "a step succeeds"); }
+  [[nodiscard]] bool try_step() { return steps_->step().has_value(); }
+  void step() { check(try_step(), "a step succeeds"); }
   void finish() {
     for (int steps = 0; has_work(); ++steps) {
       check(steps < 10'000, "the work on an index ends");

@@ -36,7 +36,7 @@ unit_node = executable('unit_node',
   'shard/copies/fallback_copies_test.cc', 'shard/copies/held_copies_test.cc',
   'shard/copies/local_copies_test.cc', 'shard/copies/merging_copies_test.cc',
   'shard/copies/vote_pauses_test.cc', 'shard/copies/living_page_test.cc', 'shard/shard_ranges_test.cc',
-  'shard/shard_queries_test.cc', 'shard/erased_stretches_test.cc',
+  'shard/shard_bounds_test.cc', 'shard/shard_queries_test.cc', 'shard/erased_stretches_test.cc',
   'shard/shard_shares_test.cc', 'service/fair_shares_test.cc', 'service/rate_limits_test.cc',
   'service/retry_rules_test.cc',
   implicit_include_directories: false, override_options: unit_options,
@@ -52,7 +52,8 @@ test('unit node threads', executable('unit_node_threads', 'process/shard_thread_
 foreach bug : ['early fence', 'kept actor', 'unfenced replica', 'early delete']
   plants += [['unit node', bug, unit_node, '--source-file=*/copy_change_test.cc']]
 endforeach
-foreach bug : ['index weak get', 'index one owner', 'index unsure copy', 'index old release']
+foreach bug : ['index weak get', 'index one owner', 'index unsure copy', 'index old release',
+               'index without greeting', 'index copy without votes']
   plants += [['unit node', bug, unit_node, '--source-file=*/shard_queries_test.cc']]
 endforeach
 foreach bug : ['half deletes stay', 'dead records ignored', 'dead records agree', 'empty read ends delete']

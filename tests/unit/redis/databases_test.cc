@@ -125,6 +125,14 @@ TEST_CASE("Redis settings in the epoch hold against files, which are then named"
   CHECK(contradictions(contents.buckets, std::vector{unstated}).empty());
 }
 
+TEST_CASE("a linearizable bucket with an index does not become a database") {
+  EpochContents contents = two_buckets();
+  contents.buckets.at(0).indexes.push_back({.name = "by", .fields = {"f"}});
+  CHECK(chosen({file({"a"})}, {}, contents) == "");
+  CHECK_FALSE(
+      adopt_choices(contents, std::vector<Choice>{{.bucket = a, .number = 0, .layout = tags}}));
+}
+
 TEST_CASE("Redis settings: a layout never changes, and a number belongs to one bucket") {
   EpochContents contents = two_buckets();
   const auto set = [&contents](const char* name, std::optional<KeyLayout> layout,

@@ -154,3 +154,51 @@ TEST_CASE("malformed batches are refused") {
             .error()
             .code == ErrorCode::too_large);
 }
+
+TEST_CASE("bounds include their ends, and an absent record counts as 0") {
+  Rig rig;
+  const auto adds = [&rig](std::int64_t amount, wire::Bounds bounds) {
+    const Bytes encoded = wire::encode(bounds);
+    return rig
+        .run({{.sort_key = "n",
+               .condition = Condition::bounds,
+               .expected = encoded,
+               .action = Action::add,
+               .amount = amount}})
+        .value()
+        .is_applied;
+  };
+  CHECK_FALSE(adds(-1, {.at_least = 1}));
+  CHECK_FALSE(adds(1, {.at_most = -1}));
+  CHECK(rig.value("n") == "(absent)");
+  CHECK(adds(10, {.at_least = 0, .at_most = 0}));
+  CHECK_FALSE(adds(1, {.at_most = 9}));
+  CHECK(adds(-11, {.at_least = 10}));
+  CHECK(adds(INT64_MIN + 1, {.at_most = -1}));
+  CHECK(adds(0, {}));
+  CHECK(rig.value("n") == std::to_string(INT64_MIN));
+}
+
+TEST_CASE("a bound needs a number that no earlier step changes") {
+  Rig rig;
+  (void)rig.run({{.sort_key = "n", .action = Action::put, .value = "1"},
+                 {.sort_key = "text", .action = Action::put, .value = "1.0"}});
+  const Bytes one = wire::encode(wire::Bounds{.at_least = 1});
+  const wire::Step take{.sort_key = "n",
+                        .condition = Condition::bounds,
+                        .expected = one,
+                        .action = Action::add,
+                        .amount = -1};
+  const wire::Step of_text{.sort_key = "text", .condition = Condition::bounds, .expected = one};
+  for (const auto& steps : std::vector<std::vector<wire::Step>>{
+           {take, take}, {{.action = Action::clear}, take}, {take, of_text}}) {
+    const auto reply = rig.run(steps);
+    CHECK((!reply && reply.error().code == ErrorCode::invalid_argument));
+  }
+  CHECK(rig.run({{.sort_key = "n"}, {.sort_key = "text", .action = Action::remove}, take})
+            ->is_applied);
+  CHECK(rig.value("n") == "0");
+  CHECK(wire::decode_bounds(wire::encode(wire::Bounds{2, 1})).error().code ==
+        ErrorCode::invalid_argument);
+  CHECK(wire::decode_bounds("1").error().code == ErrorCode::corrupt);
+}

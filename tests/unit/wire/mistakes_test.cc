@@ -68,6 +68,9 @@ TEST_CASE("the bounds of a query are blamed only if no type of field orders them
   CHECK(why_not_in("5", "20").empty());
   CHECK(why_not_in("20", "5", only_texts).empty());
   CHECK(why_not_in("ann", "Bob").empty());
+  CHECK(why_not_in("2027-01-01T10:00:00Z", "2027-01-01T10:00:00.5Z").empty());
+  CHECK(why_not_in("2027-01-01T08:00", "2027-01-01 09:00").empty());
+  CHECK(why_not_in("2027-01-01T09:00", "2027-01-01T08:00").contains("swap"));
   CHECK(why_not_in("2027-01-31T10:00:00+05:00", "2027-01-31T08:00:00Z").empty());
   CHECK(why_not_in("2027-01-31T10:00:00Z", "2027-01-31", {}, true).empty());
 }

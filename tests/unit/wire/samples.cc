@@ -97,6 +97,11 @@ void add_repetitions(std::vector<SampleFrame>& out) {
                                          .is_stamp_rough = true,
                                          .age_ms = 30},
                                      envelope)});
+  out.push_back({"put_precheck", encode(Put{.id = {.high = 1, .low = 2},
+                                            .key = key(),
+                                            .value = "v",
+                                            .precheck = Precheck::absent},
+                                        envelope)});
   out.push_back({"put_reply_timestamp", encode(PutReply{.timestamp = 65}, envelope)});
 }
 

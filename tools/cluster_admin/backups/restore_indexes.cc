@@ -60,7 +60,18 @@ Json indexes_after_restore(const RestoredBucket& bucket, const BucketsByName& cl
       saved["terms"] = "plain";
     }
   }
-  if (bucket.saved.value("kind", "") == "linearizable") return out;
+  // The nodes decide in the same way; see finish_restore().
+  const Json* former = cluster.find(bucket.name);
+  if (bucket.saved.value("kind", "") == "linearizable") {
+    const auto has = [](const Json& one, const char* name) {
+      return !one.value(name, Json()).is_null();
+    };
+    if (has(bucket.saved, "redis_database") || has(bucket.saved, "redis_layout") ||
+        (former != nullptr && has(*former, "redis_database"))) {
+      return Json::array();
+    }
+    if (former != nullptr && former->value("kind", "") != "linearizable") return out;
+  }
   for (const Json& each : present) {
     if (out.size() < limits::indexes_a_bucket && entry_named(out, each.at("name")) == nullptr) {
       out.push_back(each);

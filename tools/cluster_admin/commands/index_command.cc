@@ -70,7 +70,9 @@ std::string silent_index_members(const Json& all) {
     nodes += (nodes.empty() ? "" : ", ") + shown_node(id);
   }
   if (nodes.empty()) return {};
-  return "note: these members did not answer, so their copies are not counted: " + nodes + "\n";
+  return "note: the numbers are too low, because these members did not answer and their copies "
+         "are not counted: " +
+         nodes + "\n";
 }
 
 /// Returns a /v1/indexes document that has only the indexes of `bucket`.
@@ -127,7 +129,8 @@ int confirm_growth(const Options& options, const IndexOptions& own) {
   const Json* bucket = entry_named(known->at("buckets"), own.bucket);
   if (bucket == nullptr || bucket->value("max_bytes", Json(0)) == 0) return exit_well;
   // Do not ask if the node refuses the command, or only adds --plain-terms to an existing index.
-  if (bucket->at("kind") == "linearizable" ||
+  if ((bucket->at("kind") == "linearizable" &&
+       !bucket->value("redis_database", Json()).is_null()) ||
       entry_named(bucket->value("indexes", Json::array()), own.name) != nullptr)
     return exit_well;
   const std::string warning = "the entries of an index count for the size limit of the bucket " +
@@ -352,7 +355,7 @@ Command index_command() {
       {.name = "index",
        .summary = "List the indexes, or create or drop one",
        .details =
-           "An index finds the records of an eventual bucket by their content; `coterie find` "
+           "An index finds the records of a bucket by their content; `coterie find` "
            "queries it. The nodes build a new index in the background, while clients write. A "
            "value without the first field is stored, but no query finds it. If nodes encrypt their "
            "data, create needs --equal-only or --plain-terms.",

@@ -157,9 +157,12 @@ Result<void> InputFiles::refuse_merged_keys(std::uint64_t hash) {
 Result<void> InputFiles::check_keys(const Arguments& arguments) {
   add_number_notes(arguments);
   if (keys_.is_full() && total_ > KeySurvey::keys_most) {
-    notes_.push_back("only the first " + grouped(KeySurvey::keys_most) +
-                     " records are checked for repeated keys. Make sure that --key and --sort-key "
-                     "name all columns of the primary key");
+    notes_.push_back(
+        "only the first " + grouped(KeySurvey::keys_most) +
+        " records are checked for repeated keys" +
+        (arguments.file.has_columns()
+             ? ". Make sure that --key and --sort-key name all columns of the primary key"
+             : ""));
   }
   const auto [count, hash, is_merged] = keys_.repetitions();
   if (is_merged) return refuse_merged_keys(hash);

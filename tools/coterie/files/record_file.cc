@@ -6,15 +6,12 @@
 #include <string_view>
 #include <utility>
 
-#include "base/limits.h"
 #include "base/text/text.h"
 #include "base/utf8.h"
 #include "tools/coterie/dumps/typed_json.h"
 #include "tools/coterie/files/backslash_csv.h"
 #include "tools/coterie/files/columns.h"
 #include "tools/coterie/files/csv_rows.h"
-#include "tools/coterie/files/json_objects.h"
-#include "tools/coterie/files/json_record.h"
 #include "tools/coterie/files/title_line.h"
 #include "tools/coterie/files/tsv_reading.h"
 #include "tools/coterie/files/tsv_rows.h"
@@ -93,219 +90,6 @@ bool defies_literal_reading(std::string_view head, Format format) {
   }
   return is_csv && has_tab_in_csv_field(first_line(head));
 }
-
-std::string problem_of(const FileRecord& record) {
-  if (record.key.empty()) return "its key is empty";
-  const std::size_t key_bytes = record.key.size() + record.sort_key.size();
-  if (key_bytes > limits::key_bytes) {
-    return "its key has " + std::to_string(key_bytes) + " bytes; at most " +
-           std::to_string(limits::key_bytes) + " are allowed, and " +
-           std::to_string(limits::register_key_bytes) + " in a linearizable partition key";
-  }
-  if (record.value.size() > limits::value_bytes_most) {
-    return "its value has " + std::to_string(record.value.size()) + " bytes; the usual limit is " +
-           std::to_string(limits::value_bytes_default) + ", and no setting allows more than " +
-           std::to_string(limits::value_bytes_most);
-  }
-  return {};
-}
-
-void take(Result<FileRecord> record, RecordFile::Entry& entry) {
-  if (record) {
-    entry.record = std::move(*record);
-    entry.is_parsed = !entry.record.key.empty();
-    entry.problem = entry.record.stored.empty() ? problem_of(entry.record) : "";
-  } else {
-    entry.problem = std::move(record.error().message);
-  }
-}
-
-class TableReader final : public RecordFile::Reader {
- public:
-  TableReader(std::unique_ptr<Rows> rows, Columns columns)
-      : rows_(std::move(rows)), columns_(std::move(columns)) {}
-  Result<bool> next(RecordFile::Entry& entry) override {
-    auto got = rows_->next(row_);
-    if (!got || !*got) return got;
-    entry.line = row_.line;
-    entry.problem = row_.problem;
-    if (entry.problem.empty()) take(columns_.record(row_), entry);
-    return true;
-  }
-
- private:
-  std::unique_ptr<Rows> rows_;
-  Columns columns_;
-  Row row_;
-};
-
-/// Returns false if the object is no record, and no mistake either.
-bool take_object(std::string_view object, const FileChoice& choice, Remarks& remarks,
-                 RecordFile::Entry& entry) {
-  if (choice.source == DumpSource::none) {
-    take(record_of_object(object, choice), entry);
-    return true;
-  }
-  auto dumped = record_of_dump(object, choice);
-  if (!dumped) {
-    entry.problem = std::move(dumped.error().message);
-    return true;
-  }
-  if (!dumped->left_out.empty()) ++remarks.left_out[dumped->left_out];
-  if (!dumped->record) return false;
-  take(*std::move(dumped->record), entry);
-  return true;
-}
-
-class ObjectReader final : public RecordFile::Reader {
- public:
-  ObjectReader(Text& text, const FileChoice& choice, std::shared_ptr<Remarks> remarks)
-      : objects_(text, choice.list), choice_(choice), remarks_(std::move(remarks)) {}
-  Result<bool> next(RecordFile::Entry& entry) override {
-    for (;;) {
-      const auto object = objects_.next();
-      if (!object) return std::unexpected(object.error());
-      if (!*object) {
-        remarks_->missing_pages = missing_pages(objects_.wrapper(), count_);
-        return false;
-      }
-      ++count_;
-      entry.line = (*object)->line;
-      if (take_object((*object)->text, choice_, *remarks_, entry)) return true;
-    }
-  }
-
- private:
-  JsonObjects objects_;
-  FileChoice choice_;
-  std::shared_ptr<Remarks> remarks_;
-  std::uint64_t count_ = 0;
-};
-
-/// Follows the lines that cqlsh prints around the rows of SELECT JSON.
-class CqlshFrame {
- public:
-  /// Returns false if the line should be a row.
-  bool take(std::string_view line) {
-    line = trimmed(line, " -");
-    if (line.starts_with('{')) {
-      ++rows_;
-      is_in_warnings_ = false;
-      has_footer_ = false;
-      return false;
-    }
-    if (line.starts_with('(') && line.ends_with(" rows)")) {
-      announced_ += whole_number(cut_at(line.substr(1), ' ').first).value_or(0);
-      has_footer_ = true;
-      return true;
-    }
-    is_in_warnings_ |= line == "Warnings :";
-    return is_in_warnings_ || line.empty() || line == "[json]" || line == "MORE";
-  }
-
-  /// Returns a warning if rows seem to be missing, or an empty string.
-  [[nodiscard]] std::string missing_rows() const {
-    if (!has_footer_) return "the last line of cqlsh, (N rows), is missing, so it may be cut off";
-    if (announced_ <= rows_) return {};
-    return "it has " + std::to_string(rows_) + " of the " + std::to_string(announced_) +
-           " rows that cqlsh has counted";
-  }
-
- private:
-  std::uint64_t rows_ = 0;
-  std::uint64_t announced_ = 0;
-  bool has_footer_ = false;
-  bool is_in_warnings_ = false;
-};
-
-/// Reads one JSON object from each line, so that a broken object does not spoil the next ones.
-class JsonLineReader final : public RecordFile::Reader {
- public:
-  JsonLineReader(Text& text, FileChoice choice, std::shared_ptr<Remarks> remarks, bool is_of_cqlsh)
-      : lines_(text),
-        choice_(std::move(choice)),
-        remarks_(std::move(remarks)),
-        is_of_cqlsh_(is_of_cqlsh) {}
-  Result<bool> next(RecordFile::Entry& entry) override {
-    for (;;) {
-      const auto line = lines_.next();
-      if (!line) return std::unexpected(line.error());
-      if (!*line && is_of_cqlsh_) remarks_->missing_pages = frame_.missing_rows();
-      if (!*line) return false;
-      const std::string_view text = bare_line((*line)->text);
-      const std::size_t begin = text.find_first_not_of(" \t");
-      if (begin == std::string_view::npos || (is_of_cqlsh_ && frame_.take(text))) continue;
-      entry.line = (*line)->number;
-      entry.problem = "it is not a JSON object";
-      if (text[begin] != '{') return true;
-      // cqlsh shows the JSON like any text, so it doubles each backslash.
-      const auto unescaped = is_of_cqlsh_ ? unescape_cqlsh(text) : std::nullopt;
-      if (take_object(unescaped ? *unescaped : text, choice_, *remarks_, entry)) return true;
-    }
-  }
-
- private:
-  Lines lines_;
-  FileChoice choice_;
-  std::shared_ptr<Remarks> remarks_;
-  bool is_of_cqlsh_;
-  CqlshFrame frame_;
-};
-
-class NumericSortReader final : public RecordFile::Reader {
- public:
-  explicit NumericSortReader(std::unique_ptr<Reader> records) : records_(std::move(records)) {}
-  Result<bool> next(RecordFile::Entry& entry) override {
-    entry.unpadded.clear();
-    auto got = records_->next(entry);
-    if (!got || !*got || !entry.problem.empty() || !entry.record.stored.empty()) return got;
-    auto sort_key = numeric_sort_key(entry.record.sort_key);
-    if (sort_key) entry.unpadded = std::exchange(entry.record.sort_key, std::move(*sort_key));
-    entry.problem = sort_key ? problem_of(entry.record) : sort_key.error().message;
-    return true;
-  }
-
- private:
-  std::unique_ptr<Reader> records_;
-};
-
-/// Replaces each line of Redis data with the records that hold it.
-class RedisReader final : public RecordFile::Reader {
- public:
-  RedisReader(std::unique_ptr<Reader> lines, std::shared_ptr<CollectionIds> ids)
-      : lines_(std::move(lines)), ids_(std::move(ids)) {}
-  Result<bool> next(RecordFile::Entry& entry) override {
-    if (taken_ == records_.size()) {
-      auto got = lines_->next(entry);
-      if (!got || !*got || !entry.problem.empty() || entry.record.stored.empty()) return got;
-      auto records = stored_records_of(entry.record);
-      if (!records) {
-        entry.problem = std::move(records.error().message);
-        return true;
-      }
-      if (!ids_->add(*records)) {
-        entry.problem = "an earlier key has the same id; import each export by itself";
-        return true;
-      }
-      records_ = *std::move(records);
-      line_ = entry.line;
-      // The elements of a collection share one head.
-      const FileRecord& head = records_.front();
-      taken_ = records_.size() > 1 && std::exchange(head_, head) == head ? 1 : 0;
-    }
-    entry.line = line_;
-    take(std::move(records_[taken_++]), entry);
-    return true;
-  }
-
- private:
-  std::unique_ptr<Reader> lines_;
-  std::shared_ptr<CollectionIds> ids_;
-  std::vector<FileRecord> records_;  // of the last line with Redis data
-  std::size_t taken_ = 0;
-  std::uint64_t line_ = 0;
-  FileRecord head_;  // of the last collection
-};
 
 std::vector<Row> next_rows(Rows& table, std::size_t most) {
   std::vector<Row> rows;
@@ -614,7 +398,7 @@ bool RecordFile::begins_well_after(std::uint64_t title_lines, std::uint64_t entr
   if (!reader) return false;
   std::uint64_t good = 0;
   std::uint64_t bad = 0;
-  for (Entry entry; good + bad < entries;) {
+  for (FileEntry entry; good + bad < entries;) {
     const auto got = (*reader)->next(entry);
     if (!got || !*got) break;
     if (good == 0 && !entry.problem.empty()) return false;
@@ -677,7 +461,7 @@ Result<void> RecordFile::check(Reading& reading) {
   }
   const auto reader = start(reading);
   if (!reader) return std::unexpected(reader.error());
-  for (Entry entry;;) {
+  for (FileEntry entry;;) {
     const auto got = (*reader)->next(entry);
     if (!got) return std::unexpected(got.error());
     if (!*got) return {};
@@ -716,24 +500,24 @@ Result<void> RecordFile::read_tsv(Reading& reading) {
 }
 
 /// Goes back to the beginning of the file and makes a reader for it.
-Result<std::unique_ptr<RecordFile::Reader>> RecordFile::start(Reading& reading) {
+Result<std::unique_ptr<EntryReader>> RecordFile::start(Reading& reading) {
   auto lines = start_format(reading);
   if (!lines) return lines;
-  std::unique_ptr<Reader> records = std::move(*lines);
-  if (choice_.sorts_numbers) records = std::make_unique<NumericSortReader>(std::move(records));
-  return std::make_unique<RedisReader>(std::move(records), reading.collections);
+  std::unique_ptr<EntryReader> records = std::move(*lines);
+  if (choice_.sorts_numbers) records = with_padded_numbers(std::move(records));
+  return with_redis_records(std::move(records), reading.collections);
 }
 
-Result<std::unique_ptr<RecordFile::Reader>> RecordFile::start_format(Reading& reading) {
+Result<std::unique_ptr<EntryReader>> RecordFile::start_format(Reading& reading) {
   text_->rewind(reading.title_lines);
   if (reading.format != Format::json_lines) return start_table(reading);
   if (reading.is_literal || is_cqlsh_table_) {
-    return std::make_unique<JsonLineReader>(*text_, choice_, reading.remarks, is_cqlsh_table_);
+    return read_json_lines(*text_, choice_, reading.remarks, is_cqlsh_table_);
   }
-  return std::make_unique<ObjectReader>(*text_, choice_, reading.remarks);
+  return read_objects(*text_, choice_, reading.remarks);
 }
 
-Result<std::unique_ptr<RecordFile::Reader>> RecordFile::start_table(Reading& reading) {
+Result<std::unique_ptr<EntryReader>> RecordFile::start_table(Reading& reading) {
   const auto rows = [&]() -> std::unique_ptr<Rows> {
     if (choice_.backslashes != Backslashes::plain) {
       return std::make_unique<BackslashRows>(*text_, reading.shape.separator, choice_.backslashes);
@@ -776,11 +560,11 @@ Result<std::unique_ptr<RecordFile::Reader>> RecordFile::start_table(Reading& rea
   table = rows();
   if (reading.has_header) got = table->next(first);
   if (!got) return std::unexpected(got.error());
-  return std::make_unique<TableReader>(std::move(table), std::move(*columns));
+  return read_table(std::move(table), std::move(*columns));
 }
 
 Result<std::optional<FileRecord>> RecordFile::next() {
-  for (Entry entry;; --bad_left_) {
+  for (FileEntry entry;; --bad_left_) {
     const auto got = reader_->next(entry);
     if (got && !*got) return std::nullopt;
     last_line_ = entry.line;

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -11,6 +10,7 @@
 #include "tools/coterie/files/byte_source.h"
 #include "tools/coterie/files/choice.h"
 #include "tools/coterie/files/csv_shape.h"
+#include "tools/coterie/files/entry_readers.h"
 #include "tools/coterie/files/key_text.h"
 #include "tools/coterie/files/redis_lines.h"
 #include "tools/coterie/files/text.h"
@@ -21,12 +21,6 @@ namespace coterie::tool {
 struct Problems {
   std::uint64_t count = 0;
   std::vector<std::string> first;  // error messages for the first few unreadable records
-};
-
-/// What the readers have noticed in an export of another database.
-struct Remarks {
-  std::map<std::string_view, std::uint64_t> left_out;  // counts each Document::left_out
-  std::string missing_pages;
 };
 
 /// Reads records from a file.
@@ -79,21 +73,6 @@ class RecordFile {
   /// Returns notes that tell the user where the file is ambiguous and could be parsed differently.
   [[nodiscard]] const std::vector<std::string>& notes() const { return reading_.notes; }
 
-  struct Entry {
-    FileRecord record;
-    std::uint64_t line = 0;
-    std::string problem;     // why the entry cannot be used; empty if `record` is valid
-    bool is_parsed = false;  // the line has a key and a value, even if they are refused
-    Bytes unpadded;          // the sort key before --numeric-sort
-  };
-  /// The interface of a parser for one file format.
-  class Reader {
-   public:
-    virtual ~Reader() = default;
-    /// Reads the next entry. Returns false at the end. After an error, nothing more can be read.
-    [[nodiscard]] virtual Result<bool> next(Entry& entry) = 0;
-  };
-
  private:
   /// One way to read the file, and what comes out of it.
   struct Reading {
@@ -140,9 +119,9 @@ class RecordFile {
   Result<void> find_format(Reading& reading);
   Result<void> check(Reading& reading);
   Result<void> read_tsv(Reading& reading);
-  Result<std::unique_ptr<Reader>> start(Reading& reading);
-  Result<std::unique_ptr<Reader>> start_format(Reading& reading);
-  Result<std::unique_ptr<Reader>> start_table(Reading& reading);
+  Result<std::unique_ptr<EntryReader>> start(Reading& reading);
+  Result<std::unique_ptr<EntryReader>> start_format(Reading& reading);
+  Result<std::unique_ptr<EntryReader>> start_table(Reading& reading);
 
   FileChoice choice_;
   bool is_cqlsh_table_ = false;
@@ -150,7 +129,7 @@ class RecordFile {
   // valid when a RecordFile is moved.
   std::unique_ptr<Text> text_;
   Reading reading_;
-  std::unique_ptr<Reader> reader_;
+  std::unique_ptr<EntryReader> reader_;
   Bytes last_unpadded_;
   std::uint64_t skipped_ = 0;
   std::uint64_t last_line_ = 0;  // the line of the record that next() has returned last

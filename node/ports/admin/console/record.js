@@ -47,14 +47,28 @@ function valuesView(values, buttonsOf = () => null) {
 
 /** Returns the functions that ask for a change below the record, and that write it. */
 function actionsOf(place, record, panel, reload) {
-  /** `seen` picks the values that this write would replace whatever its context says. */
+  const send = (action, fields) =>
+    ask(action, {...fieldsOf(place), context: record.context, ...fields});
+  async function sendAfterRead(action, fields, seen) {
+    const {values} = await ask("get", fieldsOf(place));
+    const [now, before] = [values, record.values].map(each => JSON.stringify(seen(each)));
+    if (now !== before) throw new RangeError(CHANGED);
+    return send(action, fields);
+  }
+  function sendWithPrecheck(action, fields) {
+    // A precheck needs the owners, but a sloppy bucket must take writes without them.
+    if (place.bucket.sloppy) return sendAfterRead(action, fields, all => all);
+    const precheck = record.values.length === 0 ? "absent" : "unchanged";
+    return send(action, {...fields, precheck}).catch(error => {
+      if (error.status !== 409) throw error;
+      return sendAfterRead(action, fields, all => all);  // a node of an older release runs
+    });
+  }
+  /** In a merging bucket, `seen` picks the values that this write would replace in any case. */
   async function write(action, fields, seen) {
-    if (seen) {
-      const {values} = await ask("get", fieldsOf(place));
-      const [now, before] = [values, record.values].map(each => JSON.stringify(seen(each)));
-      if (now !== before) throw new RangeError(CHANGED);
-    }
-    await ask(action, {...fieldsOf(place), context: record.context, ...fields}).catch(error => {
+    const guarded = seen ? sendAfterRead : send;
+    const sender = place.bucket.resolver === "lww" ? sendWithPrecheck : guarded;
+    await sender(action, fields, seen).catch(error => {
       if (error.status === 504) throw new RangeError(IN_DOUBT);
       throw error.status === 412 ? new RangeError(CHANGED) : error;
     });
@@ -82,8 +96,8 @@ function actionsOf(place, record, panel, reload) {
 }
 
 function plainParts({bucket}, {values}, {offer, write}) {
-  // In these buckets, the later write wins even if it has not seen the earlier one.
-  const seen = bucket.resolver === "lww" || bucket.resolver === "merge" ? all => all : null;
+  // The later text wins even if it has not seen the earlier one.
+  const seen = bucket.resolver === "merge" ? all => all : null;
   const put = (data, {expires_ms}) => {
     // Such a write would replace the shown values, and then vanish itself.
     if (expires_ms && expires_ms <= Date.now()) throw new RangeError(EXPIRED);
@@ -126,7 +140,7 @@ function recordView(place, record, reload) {
   const plain = isTyped ? {} : plainParts(place, record, actions);
   const typed = isTyped || (!value && resolver === "merge") ? mergingParts(value, actions) : {};
   const remove = () => actions.offer("Delete this record?", el("p", {}, "You cannot undo this."),
-    "Delete", () => actions.write("delete", {}, resolver === "lww" ? all => all : null));
+    "Delete", () => actions.write("delete", {}));
   return [
     el("p", {}, isTyped && [pill(value.type, "faint"), ` ${expiryOf(value)}`],
       record.revision && `Revision ${record.revision}`),

@@ -58,6 +58,9 @@ Refusable<const Bucket*> bucket_in_file(const Context& context, std::size_t numb
   if (!bucket->is_linearizable() && std::ranges::count(config.redis.atomic, name) > 0) {
     return refuse("which is eventual; remove it from the setting redis.atomic");
   }
+  if (bucket->is_linearizable() && !bucket->indexes.empty()) {
+    return refuse("which is linearizable and has indexes; name another bucket, or drop them");
+  }
   if (!bucket->can_be_database()) {
     return refuse(
         "which keeps siblings; name a linearizable bucket, or one with the resolver lww or merge");

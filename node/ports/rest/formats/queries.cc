@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/codec.h"
 #include "base/limits/index_limits.h"
 #include "base/text/base64.h"
 #include "node/ports/rest/formats/answers.h"
@@ -134,7 +135,7 @@ wire::Find find_of(BucketId bucket, const QueryValues& values, const Parameters&
   return out;
 }
 
-Bytes page_document(const wire::FindReply& page, wire::RangeShape shape) {
+Bytes page_document(const wire::FindReply& page, wire::RangeShape shape, bool has_revisions) {
   Bytes out;
   JsonWriter json(out);
   json.open('{');
@@ -149,6 +150,8 @@ Bytes page_document(const wire::FindReply& page, wire::RangeShape shape) {
         write_record(json, entry.partition_key, entry.sort_key,
                      {.context = entry.context,
                       .values = {entry.siblings.data(), entry.siblings.size()},
+                      .revision = has_revisions ? std::optional(ByteReader(entry.context).u64())
+                                                : std::nullopt,
                       .is_weak = page.weak});
       }
     }

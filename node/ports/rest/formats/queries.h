@@ -41,6 +41,7 @@ struct QueryValues {
                                  const Parameters& asked);
 
 /// Returns a Page, KeyPage or CountPage of docs/reference/openapi.yaml.
-[[nodiscard]] Bytes page_document(const wire::FindReply& page, wire::RangeShape shape);
+[[nodiscard]] Bytes page_document(const wire::FindReply& page, wire::RangeShape shape,
+                                  bool has_revisions = false);
 
 }  // namespace coterie::rest

@@ -14,6 +14,7 @@
 #include "base/wire/expiry.h"
 #include "base/wire/merging.h"
 #include "base/wire/merging_limits.h"
+#include "base/wire/precheck.h"
 #include "node/ports/rest/formats/json.h"
 #include "node/ports/rest/formats/limits.h"
 #include "node/ports/rest/formats/texts.h"
@@ -124,10 +125,21 @@ RecordRequest read_record_request(Fields& fields) {
   if (fields.find("context") != nullptr)
     out.context = fields.adopt(parse_context(fields.word("context")));
   if (out.kind == Kind::change) out.value = read_change(fields, out.context.has_value());
+  if (out.kind != Kind::change && fields.find("precheck") != nullptr) {
+    const auto precheck = wire::precheck_named(fields.word("precheck"));
+    if (!precheck) fields.complain("precheck", "must be unchanged or absent");
+    out.precheck = precheck.value_or(wire::Precheck::none);
+  }
   if (out.kind != Kind::put) return out;
   out.value = fields.bytes("value");
   if (fields.find("ttl_ms") != nullptr) {
     out.ttl_ms = static_cast<std::uint64_t>(fields.number("ttl_ms", 1, ttl_ms_most));
+  }
+  if (fields.find("expires_ms") == nullptr) return out;
+  out.expires_ms = static_cast<std::uint64_t>(fields.number("expires_ms", 1));
+  if (out.ttl_ms != 0) fields.complain("expires_ms", "cannot be given together with ttl_ms");
+  if (const auto fine = wire::check_expiry_unit(out.expires_ms); !fine) {
+    fields.complain("expires_ms", "is wrong: " + fine.error().message);
   }
   return out;
 }
@@ -157,10 +169,24 @@ Result<Transaction::Step> with_condition(const Json& condition, std::string plac
   } else if (fields.find("value") != nullptr) {
     step.numbers.condition = Condition::value;
     step.expected = fields.bytes("value");
+  } else if (fields.find("at_least") != nullptr || fields.find("at_most") != nullptr) {
+    wire::Bounds bounds;
+    if (fields.find("at_least") != nullptr) bounds.at_least = fields.number("at_least");
+    if (fields.find("at_most") != nullptr) bounds.at_most = fields.number("at_most");
+    if (bounds.at_least > bounds.at_most) fields.complain("at_most", "is below at_least");
+    step.numbers.condition = Condition::bounds;
+    step.expected = wire::encode(bounds);
+  } else if (condition.items.empty()) {
+    fields.complain("present", "is missing");
   } else {
-    fields.complain("present", "is missing; a condition has present, revision or value");
+    fields.complain(condition.items.front().name, "is unknown or null");
   }
-  return fields.finish(std::move(step));
+  auto out = fields.finish(std::move(step));
+  if (!out) {
+    out.error().message +=
+        "; a condition has either present, revision, value, or bounds (at_least, at_most or both)";
+  }
+  return out;
 }
 
 struct ActionRow {
@@ -247,6 +273,10 @@ Result<void> read_condition(const http::Request& request, RecordRequest& write) 
 }
 
 }  // namespace
+
+void RecordRequest::set_time_to_live(WallTime now) {
+  ttl_ms = static_cast<std::uint64_t>(wire::time_to_live_until(expires_ms, now).count());
+}
 
 int status_of_read(const http::Request& request, std::optional<std::uint64_t> revision) {
   const std::string* match = http::find_value(request.headers, "if-match");

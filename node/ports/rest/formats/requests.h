@@ -30,6 +30,10 @@ struct RecordRequest {
   std::uint64_t revision = 0;  ///< of the condition
   /// If true, a read must find the revision first, and write_may_replace() must accept it.
   bool has_tag_lists = false;
+  wire::Precheck precheck = wire::Precheck::none;
+
+  /// Derives `ttl_ms` from `expires_ms`, which older nodes do not know.
+  void set_time_to_live(WallTime now);
 };
 /// Sets the context, the condition and the time of expiry of a write.
 [[nodiscard]] Result<void> read_write_headers(const http::Request& request, RecordRequest& write);

@@ -6,6 +6,7 @@
 #include "base/codec.h"
 #include "base/text/base64.h"
 #include "base/text/text.h"
+#include "base/wire/precheck.h"
 #include "node/ports/rest/formats/limits.h"
 #include "node/ports/rest/formats/texts.h"
 
@@ -105,6 +106,11 @@ constexpr ParameterRow parameter_rows[] = {
     {"ttl_ms", "a number of milliseconds from 1 to a hundred years",
      [](auto text, auto& out) {
        return read_number(text, out.ttl_ms, 1, limits::time_to_live_most.count());
+     }},
+    {"precheck", "unchanged or absent",
+     [](auto text, auto& out) {
+       out.precheck = wire::precheck_named(text).value_or(wire::Precheck::none);
+       return out.precheck != wire::Precheck::none;
      }},
     {"partition", "the number of a partition",
      [](auto text, auto& out) {

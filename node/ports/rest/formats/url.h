@@ -46,6 +46,7 @@ struct Parameters {
   std::string index = {};          ///< from the path
   std::vector<Bytes> values = {};  ///< of all parameters `value`, in their order
   std::uint64_t ttl_ms = 0;
+  wire::Precheck precheck = wire::Precheck::none;
   std::optional<PartitionId> partition = {};
   std::uint32_t limit = limits::scan_page_records;
   std::uint32_t part = 1;

@@ -112,6 +112,8 @@ class BatchJob final : public Job {
       go_on();
     };
     if (request.kind == Kind::get) return records_.read(request.key, request.sort_key, then);
+    if (request.expires_ms != 0)
+      request.set_time_to_live(exchange_.context().loop.clock.wall_now());
     records_.write(std::exchange(request, {.kind = request.kind}), then);
   }
 

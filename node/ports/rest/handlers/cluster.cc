@@ -9,11 +9,14 @@
 namespace coterie::rest {
 namespace {
 
-void write_bucket(JsonWriter& json, const Bucket& bucket) {
+void write_bucket(JsonWriter& json, const Bucket& bucket, bool has_details = false) {
   json.open('{').key("name").text(bucket.name);
   json.key("kind").text(bucket.is_linearizable() ? "linearizable" : "eventual");
   if (!bucket.is_linearizable()) json.key("resolver").text(name_of(bucket.resolver));
   if (bucket.database_number) json.key("redis_database").number(*bucket.database_number);
+  if (has_details) {
+    json.key("default_ttl_ms").number(static_cast<std::uint64_t>(bucket.default_ttl.count()));
+  }
   json.key("feed").truth(bucket.has_feed()).close('}');
 }
 
@@ -30,7 +33,7 @@ void show_bucket(Exchange& exchange) {
   if (!exchange.guard().sees(exchange.bucket()) && !exchange.may(accounts::Role::read, {})) return;
   Bytes body;
   JsonWriter json(body);
-  write_bucket(json, exchange.bucket());
+  write_bucket(json, exchange.bucket(), true);
   exchange.respond(std::move(body));
 }
 

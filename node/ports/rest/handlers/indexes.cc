@@ -75,12 +75,14 @@ void run_query(Exchange& exchange) {
   find.session = step.demand();
   exchange.context().finder.find(
       find, stretched(limits::request_deadline_default),
-      exchange.lifeline().guard(
-          [&exchange, step, given = *values](const Result<wire::FindReply>& page) {
-            if (!exchange.accepts(step.take(page))) return;
-            explain_no_match(exchange, given, *page);
-            exchange.respond(page_document(*page, exchange.parameters().shape), page->weak);
-          }));
+      exchange.lifeline().guard([&exchange, step,
+                                 given = *values](const Result<wire::FindReply>& page) {
+        if (!exchange.accepts(step.take(page))) return;
+        explain_no_match(exchange, given, *page);
+        exchange.respond(
+            page_document(*page, exchange.parameters().shape, exchange.bucket().is_linearizable()),
+            page->weak);
+      }));
 }
 
 }  // namespace coterie::rest

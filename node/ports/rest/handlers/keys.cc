@@ -112,7 +112,8 @@ void write_key(Exchange& exchange, RecordRequest::Kind kind) {
                       .key = std::move(asked.key),
                       .sort_key = std::move(asked.sort_key),
                       .value = std::move(exchange.body()),
-                      .ttl_ms = asked.ttl_ms};
+                      .ttl_ms = asked.ttl_ms,
+                      .precheck = asked.precheck};
   if (!exchange.accepts(check_key(write.key, write.sort_key)) ||
       !exchange.may(accounts::Role::write, write.key) ||
       !exchange.accepts(read_write_headers(exchange.request(), write)) ||
@@ -123,11 +124,7 @@ void write_key(Exchange& exchange, RecordRequest::Kind kind) {
                     ? wire::expiry_warning(write.expires_ms)
                     : wire::time_to_live_warning(std::chrono::milliseconds(write.ttl_ms),
                                                  exchange.arrival()));
-  if (write.expires_ms != 0) {
-    const WallTime now = exchange.context().loop.clock.wall_now();
-    write.ttl_ms =
-        static_cast<std::uint64_t>(wire::time_to_live_until(write.expires_ms, now).count());
-  }
+  if (write.expires_ms != 0) write.set_time_to_live(exchange.context().loop.clock.wall_now());
   if (write.has_tag_lists) {
     return write_if_tags_allow(exchange, std::make_shared<RecordRequest>(std::move(write)),
                                limits::rest_condition_tries);

@@ -19,11 +19,12 @@ namespace coterie::shard_queries_test {
 
 namespace rig = index::rig;
 
-/// Node 1 is a real shard. The test answers for the nodes 2 and 3, from stores with real indexes.
+/// Node 1 is a real shard. The test answers for the other nodes, from stores with real indexes.
 struct QueryWorld : ShardWorld {
-  QueryWorld() : ShardWorld(rig::with_index(sample_epoch(), {"."})) {
+  explicit QueryWorld(const rig::SharedEpoch& before = sample_epoch())
+      : ShardWorld(rig::with_index(before, {"."})) {
     mesh.takes_tasks = true;
-    for (const std::uint64_t node : {2U, 3U}) {
+    for (std::uint64_t node = 2; node <= epoch->contents().members.size(); ++node) {
       others.try_emplace(node, epoch).first->second.finish();
     }
     run(100);
@@ -49,7 +50,12 @@ struct QueryWorld : ShardWorld {
               const Bytes& body) {
     if (head.kind == wire::Kind::index_scan) {
       index::KeptIndex::Page page;
-      REQUIRE(copy.indexes().read(wire::decode<wire::IndexScan>(body).value(), page));
+      const auto scan = wire::decode<wire::IndexScan>(body).value();
+      REQUIRE(copy.indexes().read(scan, page));
+      CHECK_FALSE(scan.for_session);
+      scans += scan.asks_for_marks ? "mark " : "entry ";
+      page.reply.incarnation = incarnations.front();
+      if (incarnations.size() > 1) incarnations.erase(incarnations.begin());
       hear(link, page.reply, head.request_id);
     } else if (head.kind == wire::Kind::replica_read) {
       const auto read = wire::decode<wire::ReplicaRead>(body).value();
@@ -65,6 +71,12 @@ struct QueryWorld : ShardWorld {
     }
   }
 
+  static bool asks_for_marks(const wire::FrameHeader& head, BytesView frame) {
+    const Bytes body(frame.substr(wire::header_bytes));
+    return head.kind == wire::Kind::index_scan &&
+           wire::decode<wire::IndexScan>(body).value().asks_for_marks;
+  }
+
   void serve_links() {
     for (std::size_t i = 0; i < transport.dialled.size(); ++i) {
       const ConnectionId link = NotingTransport::link(i + 1);
@@ -77,8 +89,9 @@ struct QueryWorld : ShardWorld {
         if (away.contains(node)) {
           const Error busy{.code = ErrorCode::unavailable, .message = "it is stopping"};
           hear(link, wire::to_reply(busy), head.request_id);
-        } else {
+        } else if (node != frozen || asks_for_marks(head, frame)) {
           answer(link, others.at(node), head, frame.substr(wire::header_bytes));
+          if (!scans.empty() && std::exchange(freezes_after_marks, false)) frozen = node;
         }
       }
     }
@@ -120,6 +133,10 @@ struct QueryWorld : ShardWorld {
   std::set<std::size_t> opened;
   std::map<Bytes, Bytes> versions;
   std::uint64_t writes = 0;
+  bool freezes_after_marks = false;  ///< the first node that answers a scan
+  std::uint64_t frozen = 0;
+  std::string scans;                              ///< what the other nodes were asked for
+  std::vector<std::uint64_t> incarnations = {0};  ///< of the next replies; the last one stays
 };
 
 TEST_CASE("a query finds each acknowledged write with one owner away, and fails with two") {
@@ -154,10 +171,60 @@ TEST_CASE("a copy that may have lost records does not count for a query") {
   }
 }
 
+/// The index lies in a linearizable bucket, which is empty.
+struct GreetingWorld : QueryWorld {
+  explicit GreetingWorld(const rig::SharedEpoch& before = sample_epoch())
+      : QueryWorld(with_registers(before)) {}
+  static rig::SharedEpoch with_registers(const rig::SharedEpoch& before) {
+    EpochContents contents = before->contents();
+    contents.buckets[0].kind = BucketKind::linearizable;
+    return rig::shared(std::move(contents));
+  }
+};
+
+TEST_CASE(
+    "a shard counts for a linearizable query only as long as it is the one that has greeted") {
+  GreetingWorld world;
+  CHECK(world.find().empty());
+  CHECK(world.scans == "mark entry ");
+
+  // The other owner builds the index anew after its first answer.
+  world.scans.clear();
+  world.incarnations = {1, 2};
+  CHECK(world.find().empty());
+  CHECK(world.scans == "mark entry mark mark entry ");
+}
+
+TEST_CASE("a linearizable query greets other owners if one answers only greetings") {
+  GreetingWorld world;
+  world.freezes_after_marks = true;
+  CHECK(world.find().empty());
+  CHECK(world.scans == "mark mark mark entry ");
+}
+
+TEST_CASE("a second greeting also asks the owners in other sites") {
+  GreetingWorld world(epoch_of_two_sites());
+  world.freezes_after_marks = true;
+  CHECK(world.find().empty());
+}
+
+TEST_CASE("a copy without votes does not count for a linearizable query") {
+  GreetingWorld world;
+  world.away = {3};
+  CHECK(world.find().empty());
+  replica::PartitionCopy& copy = *world.shard.copies().find(PartitionId{0});
+  copy.set_lost_votes(copy.configuration());
+  CHECK(world.find() == "unavailable");
+}
+
 TEST_CASE("a node without indexes cannot join a cluster that has one") {
   const auto older = wire::own_features & ~wire::indexes_feature;
   CHECK(check_newcomer_knows(*sample_epoch(), older, "new:1"));
   CHECK(!check_newcomer_knows(*rig::with_index(sample_epoch(), {"."}), older, "new:1"));
+  const auto registers = GreetingWorld::with_registers(sample_epoch());
+  const auto last = wire::own_features & ~wire::conditions_feature;
+  CHECK(check_newcomer_knows(*registers, last, "new:1"));
+  CHECK(!check_newcomer_knows(*rig::with_index(registers, {"."}), last, "new:1"));
 }
 
 TEST_CASE("encryption begins only after readable terms are allowed or erased") {

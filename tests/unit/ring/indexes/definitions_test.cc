@@ -55,15 +55,23 @@ TEST_CASE("an index needs a plain name, and one to four paths") {
   CHECK(drop_index(next, "other", "members").error().code == ErrorCode::unknown_bucket);
 }
 
-TEST_CASE("linearizable buckets and the buckets of files have no indexes") {
+TEST_CASE("linearizable Redis databases and the buckets of files have no indexes") {
   EpochContents next = draft();
   const Index by{.name = "by", .fields = {"a"}};
-  REQUIRE(create_bucket(next, {.name = "locks", .kind = BucketKind::linearizable}));
+  const auto kind = BucketKind::linearizable;
+  REQUIRE(create_bucket(next, {.name = "orders", .kind = kind, .indexes = {by}}));
+  Bucket database{.name = "keys", .kind = kind};
+  database.database_number = 7;
+  REQUIRE(create_bucket(next, database));
   REQUIRE(create_file_store(next));
-  CHECK(refusal(next, "locks", by).contains("is linearizable"));
+  CHECK(refusal(next, "keys", by).contains("a database number or indexes"));
   CHECK(refusal(next, file_blocks_name, by).contains("holds files"));
+  CHECK(refusal(next, file_index_name, by).contains("holds files"));
   const EpochContents before = next;
-  CHECK(!create_bucket(next, {.name = "more", .kind = BucketKind::linearizable, .indexes = {by}}));
+  database.name = "more";
+  database.database_number = 8;
+  database.indexes = {by};
+  CHECK(!create_bucket(next, database));
   CHECK((next == before));
   next.buckets.back().indexes = {by};
   CHECK(!Epoch::make(next));

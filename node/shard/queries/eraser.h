@@ -1,0 +1,48 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+
+#include "base/env/alarm.h"
+#include "base/lifeline.h"
+#include "node/index/indexes.h"
+#include "node/service/local_client.h"
+
+namespace coterie::queries {
+
+/// Reads the records of one shard's suspects (index::Suspects) linearizably, and erases the entries
+/// that they do not need. It works in passes. Used by one thread.
+class Eraser {
+ public:
+  struct Parts {
+    Timers& timers;
+    Store& store;
+    index::Indexes& indexes;
+    std::unique_ptr<service::LocalClient> requests;
+    std::function<void()> on_pass_end;
+  };
+
+  explicit Eraser(Parts parts);
+  /// Plans a pass, if suspects wait and no pass is under way.
+  void wake();
+
+ private:
+  void begin_pass();
+  void go_on();
+  void read(index::KeptIndex& index, Bytes record);
+  void end_pass();
+
+  Parts parts_;
+  Alarm alarm_;
+  Duration pause_ = limits::eraser_pause;
+  /// For each index, how many more records this pass reads. Later suspects wait for the next pass.
+  std::map<std::uint64_t, std::size_t> due_;
+  std::size_t reads_ = 0;  // in flight
+  bool has_settled_any_ = false;
+  Lifeline lifeline_;
+};
+
+}  // namespace coterie::queries
