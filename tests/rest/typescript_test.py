@@ -49,15 +49,18 @@ class Example(unittest.TestCase):
         self.succeeds("npm", "ci", "--ignore-scripts", "--prefer-offline", "--no-audit",
                       "--no-fund", cwd=example)
         self.succeeds("npm", "run", "build", cwd=example)
+        path = os.pathsep.join([os.path.abspath(BUILD), os.environ["PATH"]])
+        out = self.succeeds("npm", "test", cwd=example, env=os.environ | {"PATH": path})
+        self.assertRegex(out, r"pass [1-9]")
+        readme = (ROOT / "examples/typescript/README.md").read_text()
         with HttpCluster() as cluster:
             cluster.start()
-            cluster.create("carts", "--resolver", "merge", "--feed", "1h")
-            for peer in cluster.peers[:2]:
-                out = self.succeeds("npm", "start", "--silent", "--",
-                                    f"http://{peer.address('http')}", cwd=example)
-                self.assertEqual(out.splitlines(), [
-                    "2 siblings became: jam, tea", "bytes: c328", "visits: 9007199254740993",
-                    "the cart of ann: milk, tea"])
+            for words in re.findall(r"^    cluster-admin ((?:bucket|index) .*)", readme, re.M):
+                cluster.admin(*words.removesuffix(" --wait").split())
+            cluster.wait_for("/v1/buckets/shop/indexes/by_customer")
+            out = self.succeeds("npm", "start", "--silent", "--",
+                                f"http://{cluster.peers[0].address('http')}", cwd=example)
+        self.assertEqual([out], re.findall(r"^```text\n(.*?)^```", readme, re.S | re.M))
 
 
 if __name__ == "__main__":
