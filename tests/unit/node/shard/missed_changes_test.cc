@@ -73,6 +73,11 @@ TEST_CASE("an owner that does not answer a proposal is marked for anti-entropy")
     world.answer(3, wire::Kind::replica_write, wire::ErrorReply{.code = ErrorCode::overloaded});
     CHECK(world.marks_after(MissedChanges::answer_within) == 1);
   }
+  SUBCASE("if it has a newer epoch, as during a flush") {
+    world.answer(3, wire::Kind::replica_write,
+                 wire::ErrorReply{.code = ErrorCode::stale_configuration});
+    CHECK(world.marks_after(MissedChanges::answer_within) == 1);
+  }
 }
 
 TEST_CASE("an owner that was away is marked when it returns, unless it has restarted") {
