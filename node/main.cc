@@ -52,8 +52,8 @@ using coterie::redis::record_roles;
 void on_bus_error(int /*signal*/) {
   constexpr std::string_view words =
       "coterie-node: a part of a file in the data directory could not be read (SIGBUS). The disk "
-      "fails, or the file was cut short. See the kernel's log, and docs/guides/operations.md, \"A "
-      "damaged table\".\n";
+      "fails, or the file was cut short. See the kernel's log, and docs/guides/troubleshooting.md, "
+      "\"A damaged table\".\n";
   // If writing to standard error fails, nothing else can be done.
   [[maybe_unused]] const auto written = ::write(STDERR_FILENO, words.data(), words.size());
 }

@@ -11,7 +11,7 @@ namespace {
 
 constexpr SealedFile manifest_envelope{
     .name = "the manifest of the table",
-    .advice = "see docs/guides/operations.md, \"A damaged table\""};
+    .advice = "see docs/guides/troubleshooting.md, \"A damaged table\""};
 
 void write_run(ByteWriter& writer, const Run& run) {
   const auto files = run.files();

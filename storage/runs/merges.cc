@@ -51,8 +51,9 @@ class Salvage {
 
  private:
   [[nodiscard]] std::unexpected<Error> give_up(const std::string& why) const {
-    return fail(ErrorCode::corrupt, "the file " + file_.path() + " " + why +
-                                        "; see docs/guides/operations.md, \"A damaged table\"");
+    return fail(ErrorCode::corrupt,
+                "the file " + file_.path() + " " + why +
+                    "; see docs/guides/troubleshooting.md, \"A damaged table\"");
   }
 
   [[nodiscard]] Result<void> fill_gap(BytesView from, BytesView to) {

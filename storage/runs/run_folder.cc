@@ -44,8 +44,9 @@ std::uint64_t records_below(const FileFacts& facts, Runs older) {
 }
 
 std::unexpected<Error> damaged_folder(const std::string& what) {
-  return fail(ErrorCode::corrupt,
-              what + ". No data was changed; see docs/guides/operations.md, \"A damaged table\"");
+  return fail(
+      ErrorCode::corrupt,
+      what + ". No data was changed; see docs/guides/troubleshooting.md, \"A damaged table\"");
 }
 
 }  // namespace

@@ -33,7 +33,7 @@ test('unit admin', executable('unit_admin',
   cpp_args: [
     '-DCOTERIE_METRICS_DOCUMENT="' + meson.project_source_root() / 'docs/reference/metrics.md' + '"',
     '-DCOTERIE_CONFIGURATION_DOCUMENT="' + meson.project_source_root() / 'docs/reference/configuration.md' + '"',
-    '-DCOTERIE_OPERATIONS_DOCUMENT="' + meson.project_source_root() / 'docs/guides/operations.md' + '"',
+    '-DCOTERIE_TROUBLESHOOTING_DOCUMENT="' + meson.project_source_root() / 'docs/guides/troubleshooting.md' + '"',
     '-DCOTERIE_METRIC_NAMES="' + meson.current_source_dir() / 'metric_names.txt' + '"',
     '-DCOTERIE_LIMITS_HEADER="' + meson.project_source_root() / 'base/limits.h' + '"'],
   implicit_include_directories: false, override_options: unit_options,

@@ -106,8 +106,8 @@ TEST_CASE("the metrics are those of metric_names.txt") {
   for (const auto& unlisted : types) FAIL_CHECK("metric_names.txt lacks ", unlisted.first);
 }
 
-TEST_CASE("docs/guides/operations.md names only metrics that exist") {
-  std::ifstream file(COTERIE_OPERATIONS_DOCUMENT);
+TEST_CASE("docs/guides/troubleshooting.md names only metrics that exist") {
+  std::ifstream file(COTERIE_TROUBLESHOOTING_DOCUMENT);
   REQUIRE(file);
   const std::string page{std::istreambuf_iterator<char>(file), {}};
   const auto status = status_of();

@@ -359,16 +359,16 @@ void judge_scrub(const Facts& facts, const ShardFacts& shard, std::vector<Proble
              " with a read error or a bad checksum wait" + (is_one ? "s" : "") +
              " for a good copy from another owner; " +
              (are_all_there ? "" : "start the nodes that are away, and ") +
-             "check the disk of this node; see docs/guides/operations.md, \"A bad sector\"",
+             "check the disk of this node; see docs/guides/troubleshooting.md, \"A bad sector\"",
          facts.self});
   }
   if (shard.unreadable > 0) {
-    out.push_back(
-        {Level::degraded, "table_unreadable",
-         which + number(shard.unreadable, "range") + " of keys in its table on disk " +
-             "cannot be read (" + shard.scrub_trouble +
-             "); other owners serve these keys; see docs/guides/operations.md, \"A damaged table\"",
-         facts.self});
+    out.push_back({Level::degraded, "table_unreadable",
+                   which + number(shard.unreadable, "range") + " of keys in its table on disk " +
+                       "cannot be read (" + shard.scrub_trouble +
+                       "); other owners serve these keys; see docs/guides/troubleshooting.md, \"A "
+                       "damaged table\"",
+                   facts.self});
   }
 }
 
