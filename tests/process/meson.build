@@ -71,6 +71,7 @@ foreach name, options : {
   'moving': {},
   'expiry': {'needs': wrong_clock},
   'field_expiry': {},
+  'guide_sessions': {'needs': coterie_bench, 'sanitize': false},
   'outages': {},
   'owners': {},
   # At the scale `long`, it compiles the tools once more and the node twice, beside all other work.
