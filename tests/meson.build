@@ -45,6 +45,7 @@ subdir('python')
 subdir('s3')
 subdir('rest')
 subdir('console')
+subdir('manual')
 subdir('containers')
 # Debian's Python comes first, because another one on the PATH lacks Debian's modules.
 debian_python = find_program('/usr/bin/python3', 'python3')

@@ -1,0 +1,32 @@
+// The things that a reader does with the manual. They add to the steps of tests/console.
+/* global document */
+
+const requests = new Set();
+
+export function recordsRequests(page) {
+  requests.clear();
+  page.context().on("request", request => requests.add(request.url()));
+}
+
+export const recordedRequests = () => [...requests];
+
+// Follows the result for `target`, which must be the best one of its page.
+export async function finds(page, query, target) {
+  await page.getByRole("textbox", {name: "Search"}).fill(query);
+  await page.locator(`.md-search-result__item > a[href$="/${target}"]`).click();
+  await page.waitForURL(url => url.href.endsWith(target));
+}
+
+export async function seesDiagrams(page, count) {
+  await page.waitForFunction(
+    wanted => document.querySelectorAll(".diagram > svg").length === wanted, count);
+}
+
+export async function switchesToTheDarkTheme(page) {
+  const style = await page.textContent(".diagram style");
+  const colors = text => text.replaceAll(/diagram-\d+/g, "");
+  await page.getByTitle("Switch to the dark theme").click();
+  await page.waitForFunction(
+    light => document.querySelector(".diagram style").textContent
+      .replaceAll(/diagram-\d+/g, "") !== light, colors(style));
+}

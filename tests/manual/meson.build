@@ -1,0 +1,1 @@
+process_tests += [['manual', files('manual_test.py'), {'sanitize': false}]]
