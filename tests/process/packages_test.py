@@ -71,7 +71,7 @@ class Packed(unittest.TestCase):
     def test_lintian_has_no_warnings(self):
         packages = sorted((scratch / "new").iterdir())
         self.assertEqual([package.name.split("_")[0] for package in packages],
-                         ["coterie-node", "coterie-tools", "libcoterie-dev"])
+                         ["coterie-doc", "coterie-node", "coterie-tools", "libcoterie-dev"])
         self.assertEqual(output("lintian", "--fail-on", "error,warning", *packages), "")
 
     if IS_COMPILED:
@@ -99,7 +99,7 @@ class Installed(unittest.TestCase):
         cls.machine.boot()
 
     def tearDown(self):
-        self.shell("dpkg --purge coterie-node coterie-tools libcoterie-dev\n"
+        self.shell("dpkg --purge coterie-doc coterie-node coterie-tools libcoterie-dev\n"
                    "rm -rf /var/lib/coterie /etc/coterie")
 
     def test_a_node_is_installed_started_upgraded_and_removed(self):
@@ -133,6 +133,11 @@ class Installed(unittest.TestCase):
         self.shell(INSTALL + "./new/coterie-*.deb; systemctl start coterie")
         self.machine.wait_for("cluster-admin status")
         self.assertEqual(self.shell("coterie get greeting"), "hello")
+
+    def test_the_manual_is_installed_beside_the_markdown(self):
+        self.shell(INSTALL + "./new/coterie-doc*.deb ./new/coterie-tools*.deb")
+        self.shell("cd /usr/share/doc/coterie\n"
+                   "ls docs/README.md html/index.html html/search/coterie-index.js")
 
     def test_the_library_comes_with_all_that_it_links(self):
         self.shell(INSTALL + "./new/libcoterie-dev*.deb pkgconf")

@@ -15,7 +15,7 @@ TESTS = {
     "process bench": ("bench/", "client/core/", "node/config/", "tests/process/bench_test.py"),
     "process packages": (*BUILD_FILES, "packaging/", "configs/", "docs/guides/install.md",
                          "node/config/", "node/main.cc", "node/process/", "tests/debian_tree",
-                         "tools/cluster_admin/", "tools/cli/", "node/accounts/",
+                         "tools/cluster_admin/", "tools/cli/", "node/accounts/", "manual/",
                          "tests/process/cluster.py",
                          "tests/process/debian_machine.py", "tests/process/packages_test.py"),
     "process sdk": (*BUILD_FILES, "packaging/", "base/", "ring/", "redis_formats/", "client/",
