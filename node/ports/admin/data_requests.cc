@@ -21,7 +21,7 @@ namespace coterie::admin {
 namespace data_requests {
 namespace {
 
-/// The body of a request. docs/reference/admin-api.md describes its fields.
+/// The body of a request. CONSOLE_ROUTES.md describes its fields.
 struct Asked {
   std::string action, bucket, index, query, cursor, context, expires_ms, precheck;
   Bytes key, sort_key, body;
