@@ -41,9 +41,9 @@ service::Evictions::Write announce(registers::Rpc::Kind kind,
 
 /// Returns true if this refusal of a proposal counts as no answer. The other owners may still
 /// accept the proposal if this one is overloaded, or is the first to learn of a new epoch. No
-/// further round then brings the change to this copy. A refusal with a generation comes from a
-/// purge, which compares the copies itself.
-bool leaves_copy_behind(const Error& error) {
+/// further round then brings the change to this copy. After other refusals, the copy waits for the
+/// register's next change, or for the next scheduled comparison.
+bool counts_as_missed(const Error& error) {
   return error.code == ErrorCode::overloaded ||
          (error.code == ErrorCode::stale_configuration && error.generation == 0);
 }
@@ -149,7 +149,7 @@ bool CoordinatorPort::on_frame(NodeId from, const wire::FrameHeader& header, Byt
       return hand_over<wire::RegisterPrepareReply>(from, header, body);
     case wire::Kind::error: {
       const Error error = wire::decode_peer_error(body);
-      if (!leaves_copy_behind(error)) missed_.on_answer(header.request_id);
+      if (!counts_as_missed(error)) missed_.on_answer(header.request_id);
       if (error.code == ErrorCode::hints_full) parts_.placements.note_hints_full(from);
       parts_.coordinator.on_error(coordinator::Tag{header.request_id}, from, error, now());
       return true;

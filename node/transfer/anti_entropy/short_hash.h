@@ -6,7 +6,7 @@ namespace coterie::transfer {
 
 /// Shortens a 64-bit hash to 32 bits (Dietzfelbinger's multiply-shift). `salt` selects the mapping.
 /// Two different hashes collide for about one salt in 2^31, and each anti-entropy comparison uses a
-/// new random salt. The results are part of the wire protocol (docs/reference/protocol.md).
+/// new random salt. The results are part of the wire protocol (base/wire/NODE_MESSAGES.md).
 [[nodiscard]] constexpr std::uint32_t short_hash32(std::uint64_t hash, std::uint64_t salt) {
   return static_cast<std::uint32_t>((hash * (salt | 1)) >> 32);
 }
