@@ -3,7 +3,8 @@
 A command begins with `$ `, and goes on after a backslash. It must succeed, unless it ends with a
 comment such as `# exits with 1`. The lines below it must be its whole output, standard error
 included. In them, `…` stands for any text, and a line `…` for any lines. If the guide shows no
-output, any is right. The guides use the usual ports, so the test has its own network namespace."""
+output of a command that succeeds, any is right. The guides use the usual ports, so the test has its
+own network namespace."""
 
 import os
 import pathlib
@@ -65,7 +66,7 @@ class Comparison(unittest.TestCase):
 class Guides(unittest.TestCase):
     def shell(self, folder, script):
         path = f"{folder}/.bin:{os.path.abspath(BUILD)}:{os.environ['PATH']}"
-        return run(["bash", "-c", "exec 2>&1\n" + script], cwd=folder,
+        return run(["bash", "-c", "exec 2>&1; set -o pipefail\n" + script], cwd=folder,
                    env={"PATH": path, "HOME": folder, "LC_ALL": "C.UTF-8",
                         "PYTHONDONTWRITEBYTECODE": "1", "PYTHONPATH": SOURCE / "client/python",
                         "AWS_EC2_METADATA_DISABLED": "true", "RCLONE_CONFIG": "/dev/null"})[1]
@@ -90,6 +91,7 @@ class Guides(unittest.TestCase):
             wanted = re.search(r"# exits with (\d+)", command)
             story = f"$ {command}\n{output}"
             self.assertEqual(code, wanted[1] if wanted else "0", story)
+            self.assertTrue(shown or not wanted, "a failure must show its message: " + story)
             self.assertTrue(is_shown_rightly(shown, output), f"{story}\nThe guide shows:\n{shown}")
 
 
