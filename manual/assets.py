@@ -27,10 +27,6 @@ def wrap_search(site: Path) -> None:
     """A page from file:// may load scripts, but may neither fetch a file nor start it as a worker.
     So the index and the theme's worker become scripts for theme/assets/search.js."""
     index = json.loads((site / "search/search_index.json").read_text(encoding="utf-8"))
-    # The entry of a page repeats all its sections. Keeping only the first halves the index.
-    for entry, following in zip(index["docs"], index["docs"][1:]):
-        if following["location"].startswith(entry["location"] + "#"):
-            entry["text"] = following["text"]
     worker = next(site.glob("assets/javascripts/workers/search.*.js")).read_text(encoding="utf-8")
     for name, value in (("index", index), ("worker", worker)):
         (site / f"search/coterie-{name}.js").write_text(

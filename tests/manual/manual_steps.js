@@ -1,6 +1,8 @@
 // The things that a reader does with the manual. They add to the steps of tests/console.
 /* global document */
 
+import assert from "node:assert/strict";
+
 const requests = new Set();
 
 export function recordsRequests(page) {
@@ -13,7 +15,11 @@ export const recordedRequests = () => [...requests];
 // Follows the result for `target`, which must be the best one of its page.
 export async function finds(page, query, target) {
   await page.getByRole("textbox", {name: "Search"}).fill(query);
-  await page.locator(`.md-search-result__item > a[href$="/${target}"]`).click();
+  const result = page.locator(`.md-search-result__item > a[href$="/${target}"]`);
+  await result.waitFor();
+  // Each group of results begins with its page, and not with one of its sections.
+  assert.equal(await page.locator('.md-search-result__item > :first-child[href*="#"]').count(), 0);
+  await result.click();
   await page.waitForURL(url => url.href.endsWith(target));
 }
 
