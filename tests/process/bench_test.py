@@ -3,6 +3,7 @@
 import glob
 import json
 import os
+import pathlib
 import shutil
 import signal
 import subprocess
@@ -378,6 +379,48 @@ class SideBySide(unittest.TestCase):
         for rate, fewest, most in zip(*(map(float, rows[name][:2]) for name in (
                 "transfers a second", "fewest of a client", "most of a client"))):
             self.assertTrue(0 < fewest <= most < rate, rows)
+
+
+class Figures(unittest.TestCase):
+    """A stand-in plays coterie-bench, because the real sections take minutes."""
+
+    def setUp(self):
+        self.build = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.output = self.build / "figures"
+        for name in ("coterie", "cluster-admin", "mongod", "couchdb", "redis-server"):
+            self.program(name, "")
+        self.program("coterie-node", "echo first commit")
+
+    def program(self, name, script):
+        (self.build / name).write_text(f"#!/bin/sh\n{script}\n")
+        (self.build / name).chmod(0o755)
+
+    def figures(self):
+        return run(["env", f"PATH={self.build}", sys.executable, "-B", ROOT + "/bench/figures",
+                    "--build", self.build, "--output", self.output, "--sections", "requests"])
+
+    def test_only_a_section_without_good_figures_runs_again(self):
+        self.program("coterie-bench", "echo no server; exit 1")
+        self.assertIn("failed or disturbed: requests", self.figures().stderr)
+        self.assertIn("no server", (self.output / "requests.failed").read_text())
+        self.program("coterie-bench", "echo 42 a second")
+        self.figures()
+        kept, = self.output.glob("requests.*")
+        self.assertIn(kept.suffix, (".measured", ".disturbed"))  # other tests run meanwhile
+        self.assertIn("42 a second", kept.read_text())
+        kept = kept.rename(kept.with_suffix(".measured"))
+        self.program("coterie-bench", "exit 1")
+        self.assertEqual(self.figures().returncode, 0)
+        self.assertIn("42 a second", kept.read_text())
+
+    def test_a_folder_takes_the_figures_of_one_commit_and_of_all_peers(self):
+        self.program("coterie-bench", "")
+        self.figures()
+        self.program("coterie-node", "echo second commit")
+        self.assertIn("nor from this commit and machine", self.figures().stderr)
+        shutil.rmtree(self.output)
+        (self.build / "couchdb").unlink()
+        self.assertIn("not on the PATH: couchdb", self.figures().stderr)
 
 
 if __name__ == "__main__":

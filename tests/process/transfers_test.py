@@ -126,6 +126,7 @@ class Benchmark(unittest.TestCase):
                 steps = {row["step"]: row for row in json.load(file)["steps"]}
             self.assertGreater(steps["join"]["bytes"], 0)
             self.assertGreater(steps["restore"]["p99_ms"], 0)
+            self.assertGreaterEqual(steps["join"]["p99_9_ms"], steps["join"]["p99_ms"])
             with open(directory + "/steps.svg", encoding="utf-8") as file:
                 self.assertIn(">join<", file.read())
 
