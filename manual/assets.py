@@ -4,7 +4,7 @@ import json
 import shutil
 from pathlib import Path
 
-from .faults import run
+from .faults import DownloadFailed, run
 
 NPM = ["npm", "ci", "--ignore-scripts", "--prefer-offline", "--no-audit", "--no-fund",
        "--no-update-notifier", "--fetch-retries=1", "--fetch-timeout=30000"]
@@ -18,7 +18,7 @@ def add_mermaid(root: Path, site: Path, scratch: Path) -> None:
     """npm fetches the version in package-lock.json, and verifies its checksum."""
     for name in ("package.json", "package-lock.json"):
         shutil.copy(root / "manual" / name, scratch)
-    run(NPM, scratch)
+    run(NPM, scratch, DownloadFailed)
     for name, source in MERMAID.items():
         shutil.copyfile(scratch / "node_modules/@mermaid-js/tiny" / source, site / "assets" / name)
 

@@ -11,9 +11,13 @@ class Faults(Exception):
         super().__init__("\n".join(lines))
 
 
-def run(command: list[str], folder: Path) -> None:
+class DownloadFailed(Faults):
+    """The pages are sound, but a library cannot be fetched."""
+
+
+def run(command: list[str], folder: Path, failure: type[Faults] = Faults) -> None:
     """Runs a tool, and shows its output only if it fails."""
     done = subprocess.run(command, cwd=folder, text=True, stdin=subprocess.DEVNULL,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
     if done.returncode != 0:
-        raise Faults(f"{command[0]} failed:", done.stdout.strip())
+        raise failure(f"{command[0]} failed:", done.stdout.strip())

@@ -52,8 +52,8 @@ def links_in(inline: Token) -> Iterator[list[Token]]:
 class Document:
     """A parsed page. Changes to its tokens show in html()."""
 
-    def __init__(self, markdown: str, allows_html: bool = True) -> None:
-        self._parser = MarkdownIt("commonmark", {"html": allows_html})
+    def __init__(self, markdown: str) -> None:
+        self._parser = MarkdownIt("commonmark", {"html": False})  # <angle brackets> are text
         self._parser.enable(["table", "strikethrough"])
         self._parser.add_render_rule("fence", _fence)
         self._parser.add_render_rule("heading_close", _heading_close)

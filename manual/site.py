@@ -28,8 +28,7 @@ def build_site(root: Path, scratch: Path) -> Path:
              python_reference(root)]
     files = attachments(root)
     links = Links(root, pages, files)
-    # In comments and docstrings, <angle brackets> are text.
-    documents = {page.name: Document(page.markdown, allows_html=not page.sources) for page in pages}
+    documents = {page.name: Document(page.markdown) for page in pages}
     if faults := [fault for page in pages for fault in links.rewrite(page, documents[page.name])]:
         raise Faults(*faults)
 
@@ -45,9 +44,11 @@ def build_site(root: Path, scratch: Path) -> Path:
     config["extra"]["documents"] = documents
     build(config)
 
-    assets.add_mermaid(root, site, scratch)
     assets.wrap_search(site)
     assets.remove_unused(site)
+    # The download comes last, so that a machine without a network also finds broken links.
+    (site / "assets/mermaid.js").touch()
     if faults := list(site_check.faults_of(site)):
         raise Faults(*faults)
+    assets.add_mermaid(root, site, scratch)
     return site

@@ -16,7 +16,7 @@ class HtmlPage(HTMLParser):
 
     def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
         for name, value in attrs:
-            if value and (name == "id" or (tag, name) == ("a", "name")):
+            if value and name == "id":
                 self.anchors.add(value)
             elif value and name in ("href", "src"):
                 self.links.append((tag, value))
