@@ -13,7 +13,17 @@ from .reference import Entry, Section, reference_page
 MAIN_HEADER = "client/client.h"
 # The SDK's signatures use these headers. The other installed headers are not for users.
 BASE_HEADERS = ("base/error.h", "base/bytes.h")
+# They also use these names. The rest of these headers is not shown.
+BORROWED = {"base/hlc.h": "Timestamp", "base/ids.h": "Id PartitionId EpochNumber",
+            "base/wire/batch.h": "wire::Condition wire::Action",
+            "base/wire/field_types.h": "wire::Quorum",
+            "base/wire/merging.h": "merging::Verb merging::Operation merging::Failure",
+            "base/wire/range_shape.h": "wire::RangeShape"}
 WIRE_SCHEMA = "base/wire/messages.fbs"
+# A plain comment explains the declarations below it, up to a blank line or another comment. If a
+# blank line follows it, it is a heading, and reaches to the next heading if there is one.
+PLAIN = r"(?:^(?:  )?// .*\n)+"
+GROUP = re.compile(rf"({PLAIN})(?=(\n(?s:.*?){PLAIN}\n|\n?(?:^ *[^/ \n].*\n)*))", re.M)
 # Moves and destructors are shown only if they have a comment.
 ROUTINE = re.compile(r"~.*|.*\(\w+&& other\) noexcept")
 LINE_COLUMNS = 76
@@ -26,22 +36,45 @@ of `base/` in `coterie`."""
 def cpp_reference(root: Path, scratch: Path) -> Page:
     headers = [str(file.relative_to(root)) for file in sorted(root.glob("client/*.h"))]
     headers = list(dict.fromkeys([MAIN_HEADER, *headers, *BASE_HEADERS]))
-    found: dict[str, list[tuple[int, Entry]]] = {header: [] for header in headers}
-    for element, entry in _entries(_run_doxygen(root, headers, scratch)):
-        _add_wire_values(entry, (root / WIRE_SCHEMA).read_text(encoding="utf-8"))
-        found[_place(element)[0]].append((_place(element)[1], entry))
-    sections = [Section(header, header, [row[1] for row in sorted(rows, key=lambda row: row[0])])
-                for header, rows in found.items()]
-    return reference_page("docs/reference/cpp.md", "C++ reference", INTRODUCTION, "cpp", sections)
+    texts = {header: (root / header).read_text(encoding="utf-8")
+             for header in [*headers, *BORROWED]}
+    schema = (root / WIRE_SCHEMA).read_text(encoding="utf-8")
+    sections = {header: Section(header, header, [], _introduction(texts[header]))
+                for header in headers}
+    others = Section("Other types in signatures", "", [])
+    for element, entry in sorted(_entries(_run_doxygen(texts, root, scratch), texts),
+                                 key=lambda row: _place(row[0])):
+        for each in (entry, *entry.fields):
+            _add_wire_values(each, schema)
+        if (header := _place(element)[0]) in sections:
+            sections[header].entries.append(entry)
+        elif entry.name in BORROWED[header].split():
+            others.entries.append(entry)
+    return reference_page("docs/reference/cpp.md", "C++ reference", INTRODUCTION, "cpp",
+                          [*sections.values(), others])
 
 
-def _run_doxygen(root: Path, headers: list[str], scratch: Path) -> list[Element]:
+def _introduction(header: str) -> str:
+    """Returns the comment above the namespace. Doxygen would merge those of all headers."""
+    comment = re.search(r"(?m)(^///.*\n)+(?=namespace)", header)
+    return re.sub(r"(?m)^/// ?", "", comment[0]) if comment else ""
+
+
+def _group_comments(header: str, line: int) -> Iterator[str]:
+    """Yields the plain comments that explain the declaration in this line."""
+    for group in GROUP.finditer(header):
+        if header.count("\n", 0, group.start(2)) < line <= header.count("\n", 0, group.end(2)):
+            yield re.sub(r"(?m)^ *// ", "", group[1]).strip()
+
+
+def _run_doxygen(texts: dict[str, str], root: Path, scratch: Path) -> list[Element]:
     """Returns the namespaces, classes and structs."""
-    for header in headers:
-        text = (root / header).read_text(encoding="utf-8")
-        if header not in BASE_HEADERS:
-            # A plain comment explains a group of members. It becomes a paragraph of the first.
-            text = re.sub(r"(?m)^(  // .*\n)\n", r"\1  ///\n", text).replace("\n  // ", "\n  /// ")
+    for header, text in texts.items():
+        # Doxygen cuts some /// comments after their first line, but reads /** */ well. Its option
+        # MULTILINE_CPP_IS_BRIEF is no help, because it joins the comments of neighboring members.
+        text = re.sub(r"(?m)(^ *///(?!<).*\n)+", lambda lines: re.sub(
+            r"(?m)^( *)///", r"\1 * ", lines[0]).replace(" * ", "/**", 1)[:-1] + " */\n", text)
+        text = text.replace(" local = ", " local= ")  # Doxygen would take this name for a keyword
         (scratch / header).parent.mkdir(parents=True, exist_ok=True)
         (scratch / header).write_text(text.replace("[[nodiscard]] ", ""), encoding="utf-8")
     run(["doxygen", str(root / "manual/Doxyfile")], scratch)
@@ -49,20 +82,21 @@ def _run_doxygen(root: Path, headers: list[str], scratch: Path) -> list[Element]
             for compound in parse(file).iterfind("compounddef")]
 
 
-def _entries(compounds: list[Element]) -> Iterator[tuple[Element, Entry]]:
+def _entries(compounds: list[Element], texts: dict[str, str]) -> Iterator[tuple[Element, Entry]]:
     for compound in compounds:
         kind = compound.get("kind")
+        scope = re.sub(r"^coterie::(client::)?", "", _plain(compound, "compoundname") + "::")
         if kind == "namespace":
-            yield from ((member, _member(member, "")) for member in _public_members(compound))
+            yield from ((each, _member(each, scope, texts)) for each in _public_members(compound))
         elif kind in ("class", "struct") and compound.get("prot") == "public":
-            name = re.sub(r"^coterie::(client::)?", "", _plain(compound, "compoundname"))
+            name = scope.removesuffix("::")
             entry = Entry(name, f"{_template(compound)}{kind} {name}", _comment(compound))
             for member in _public_members(compound):
                 if ROUTINE.fullmatch(_plain(member, "name") + _plain(member, "argsstring")) and \
                         not _comment(member):
                     continue
                 is_field = member.get("kind") in ("variable", "typedef")
-                (entry.fields if is_field else entry.members).append(_member(member, name + "::"))
+                (entry.fields if is_field else entry.members).append(_member(member, scope, texts))
             yield compound, entry
 
 
@@ -75,9 +109,11 @@ def _place(element: Element) -> tuple[str, int]:
     return location.attrib["file"], int(location.attrib["line"])
 
 
-def _member(member: Element, scope: str) -> Entry:
+def _member(member: Element, scope: str, texts: dict[str, str]) -> Entry:
     name, kind, type_ = _plain(member, "name"), member.get("kind"), _plain(member, "type")
-    entry = Entry(scope + name, "", _comment(member))
+    header, line = _place(member)
+    comments = [_comment(member), *_group_comments(texts[header], line)]
+    entry = Entry(scope + name, "", "\n\n".join(filter(None, comments)))
     words = [word for word in ("static", "explicit", "constexpr") if member.get(word) == "yes"]
     head = " ".join(filter(None, [*(word for word in words if word not in type_), type_, name]))
     if kind == "typedef":
@@ -143,4 +179,4 @@ def _add_wire_values(entry: Entry, schema: str) -> None:
     if (alias := re.fullmatch(r"using \w+ = wire::(\w+)", entry.declaration)) and \
             (enum := re.search(rf"enum {alias[1]}:\w+ {{(.*?)}}", schema, re.S)):
         values = ", ".join(f"`{name}`" for name in re.findall(r"(\w+) = \d", enum[1]))
-        entry.text += f"\n\nThe values are {values}."
+        entry.text = f"{entry.text}\n\nThe values are {values}.".lstrip()

@@ -19,6 +19,10 @@ INTRODUCTION = """\
 This page is generated from the docstrings of the package `coterie`. The
 [guide](../guides/python.md) shows how to install and use it. Import all names from `coterie`."""
 
+# These methods need no docstring.
+STATEMENTS = {"__enter__": "Lets you use the object in a `with` statement.",
+              "__aenter__": "Lets you use the object in an `async with` statement."}
+
 Function = ast.FunctionDef | ast.AsyncFunctionDef
 
 
@@ -69,8 +73,10 @@ class Package:
             entry.text += "\n\n" + text
         for member in [*node.body, *self._attributes(node)]:
             if isinstance(member, ast.FunctionDef | ast.AsyncFunctionDef):
-                if not member.name.startswith("_"):
-                    entry.members.append(_function(member, f"{node.name}.{member.name}"))
+                method = _function(member, f"{node.name}.{member.name}")
+                is_special = member.name.endswith("__") and member.name != "__init__"
+                if not member.name.startswith("_") or (is_special and method.text):
+                    entry.members.append(method)
             elif (name := _assigned_name(member)) and not name.startswith("_"):
                 if wrapped := self._wrapped(member):
                     entry.members.append(_blocking(_function(wrapped, f"{node.name}.{name}")))
@@ -136,7 +142,7 @@ def _function(node: Function, name: str) -> Entry:
     keyword = "async def" if isinstance(node, ast.AsyncFunctionDef) else "def"
     result = f" -> {ast.unparse(node.returns)}" if node.returns else ""
     return Entry(name, marks + _signature(f"{keyword} {node.name}", node.args, result),
-                 ast.get_docstring(node) or "")
+                 ast.get_docstring(node) or STATEMENTS.get(node.name) or "")
 
 
 def _blocking(method: Entry) -> Entry:
@@ -150,6 +156,7 @@ def _signature(head: str, arguments: ast.arguments, tail: str) -> str:
     arguments = copy.copy(arguments)
     arguments.args = [each for each in arguments.args if each.arg not in ("self", "cls")]
     text = re.sub(r"(?<=[\w\]])=", " = ", ast.unparse(arguments))
+    text = re.sub(r" = _\w+", " = ...", text)  # hides a private default
     if len(head + text + tail) + 2 <= LINE_COLUMNS:
         return f"{head}({text}){tail}"
     # A comma separates two parameters if a name and its type follow, or a star.

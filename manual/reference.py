@@ -29,6 +29,7 @@ class Section:
     title: str
     source: str  # "" if the entries come from several files
     entries: list[Entry]
+    text: str = ""  # Markdown
 
 
 def link_guides(text: str) -> str:
@@ -43,9 +44,10 @@ def reference_page(path: str, title: str, introduction: str, language: str,
         headings += [(2, section.title, []), *_headings(section.entries, 3)]
     names = [name for _, name, _ in headings]
     anchors = dict(zip(names, anchors_of(names)))
+    texts = {section.title: section.text for section in sections}
     blocks = [f"# {title}", introduction]
     for level, name, overloads in headings[1:]:
-        blocks.append("#" * level + " " + re.sub(r"[_*<\[]", r"\\\g<0>", name))
+        blocks += ["#" * level + " " + re.sub(r"[_*<\[]", r"\\\g<0>", name), texts.get(name, "")]
         for entry in overloads:
             blocks += [f"```{language}\n{entry.declaration}\n```", entry.text,
                        *map(_field, entry.fields)]
@@ -73,7 +75,7 @@ def _mentions(entries: list[Entry]) -> list[str]:
     """Returns the types in the declarations, and the qualified names in the texts."""
     found: list[str] = []
     for entry in entries:
-        found += re.findall(r"(?<![\w:])[A-Z]\w+", entry.declaration)
+        found += re.findall(r"(?<![\w:])(?:[a-z]+::)?[A-Z]\w+", entry.declaration)
         found += [name for name in NAME.findall(entry.text) if not name.isidentifier()]
         found += _mentions(entry.fields)
     return list(dict.fromkeys(found))

@@ -19,6 +19,8 @@ BOUNDS = {"default": "default {}", "minimum": "at least {}", "maximum": "at most
           "minLength": "length at least {}", "maxLength": "length at most {}",
           "minItems": "length at least {}", "maxItems": "length at most {}",
           "pattern": "pattern {}"}
+LOG_INS = {"basic": "HTTP Basic authentication, with the name and the password of a user",
+           "mutualTLS": "a user's certificate, which the client shows in the TLS handshake"}
 
 Node = dict[str, Any]
 
@@ -27,7 +29,11 @@ def routes_page(root: Path) -> Page:
     api = yaml.safe_load((root / OPENAPI).read_text(encoding="utf-8"))
     shared = api["components"]
     blocks = ["# HTTP routes", api["info"]["description"],
-              "This page is generated from [openapi.yaml](openapi.yaml).", "## Routes"]
+              "This page is generated from [openapi.yaml](openapi.yaml).", "## Authentication",
+              "If the cluster has accounts (docs/guides/accounts.md), each request logs in with "
+              "one of these, unless its route says otherwise:",
+              *(_bullet(LOG_INS[way.get("scheme", way["type"])])
+                for way in shared["securitySchemes"].values()), "## Routes"]
     for path, item in api["paths"].items():
         for method in filter(METHODS.__contains__, item):
             blocks += [f"### {method.upper()} {path}", *_route(item, item[method], shared)]
@@ -112,7 +118,8 @@ def _type(schema: Node) -> str:
         items = _type(schema["items"])
         text = f"array of ({items})" if " or " in items else f"array of {items}"
     else:
-        kinds: str | list[str] = schema.get("format", schema.get("type", "any"))
+        kinds: str | list[str] = "binary" if schema.get("format") == "binary" else \
+            schema.get("type", "any")
         text = kinds if isinstance(kinds, str) else " or ".join(kinds)
     bounds = [words.format(_literal(schema[key])) for key, words in BOUNDS.items() if key in schema]
     return f"{text} ({', '.join(bounds)})" if bounds else text
