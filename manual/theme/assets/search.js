@@ -5,6 +5,11 @@
   // The last word of a query also matches as a prefix, and rare words score more. Repeating the
   // query gives exact matches more weight, so that Client::get comes before Client::get_many.
   const EXACT_WEIGHT = 8;
+  // The index keeps all words, because `get`, `of` and `with` are also names. A query drops these
+  // words if they stand alone, unless it has no others.
+  const SMALL_WORD = /^(an?|and|are|as|at|by|do|for|from|how|i|in|is|it|of|on|or|the|to|with)$/i;
+  const mainWords = query =>
+    query.split(/\s+/).filter(word => !SMALL_WORD.test(word)).join(" ").trim() || query;
   const indexUrl = new URL("../search/coterie-index.js", document.currentScript.src);
   const input = document.forms.search.query;
 
@@ -16,7 +21,7 @@
       script.onload = () => resolve(window.searchIndex);
       document.head.append(script);
     };
-    if (document.activeElement === input) load();
+    if (document.activeElement === input || new URL(document.URL).searchParams.has("q")) load();
     else input.addEventListener("focus", load, {once: true});
   });
 
@@ -24,7 +29,7 @@
     index,
     worker: URL.createObjectURL(new Blob([window.searchWorker], {type: "text/javascript"})),
     // Splits a query like the index. The search would take the colons of Client::get for syntax.
-    transform: query => `${query} `.repeat(EXACT_WEIGHT).replace(/\W+/g, " ").trim(),
+    transform: query => `${mainWords(query)} `.repeat(EXACT_WEIGHT).replace(/\W+/g, " ").trim(),
   };
 
   // The theme listens only for keys, so it would miss a text that is pasted with the mouse.
