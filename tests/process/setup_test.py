@@ -122,13 +122,13 @@ class OtherSystems(unittest.TestCase):
         for name in needed - {"coterie", "threads", "dl", "jemalloc", "libllhttp"}:
             self.assertIn(name, errors)
 
-    def test_only_the_full_check_and_the_packages_need_the_tools_of_the_manual(self):
+    def test_only_the_full_check_needs_the_tools_of_the_manual(self):
         def has_them(purpose):
             listed = run([SOURCE / "tests/setup", "--list", purpose])[1].split()
             return not {"mkdocs", "doxygen"}.isdisjoint(listed)
 
         purposes = ("build", "demo", "check", "node", "manual", "deb", "full")
-        self.assertEqual(list(filter(has_them, purposes)), ["manual", "deb", "full"])
+        self.assertEqual(list(filter(has_them, purposes)), ["manual", "full"])
 
     def test_the_demo_needs_no_data_packages(self):
         with mock.patch.object(demo, "WORDNET_FOLDER", self.bin):
