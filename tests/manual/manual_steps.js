@@ -23,6 +23,15 @@ export async function finds(page, query, target) {
   await page.waitForURL(url => url.href.endsWith(target));
 }
 
+// Returns the words that the results highlight.
+export async function wordsFoundFor(page, query) {
+  await page.getByRole("textbox", {name: "Search"}).fill(query);
+  const marks = page.locator(".md-search-result__item mark");
+  await marks.first().waitFor({state: "attached"});
+  const text = (await marks.allTextContents()).join(" ");
+  return [...new Set(text.toLowerCase().match(/\w+/g))].sort();
+}
+
 export async function seesDiagrams(page, count) {
   await page.waitForFunction(
     wanted => document.querySelectorAll(".diagram > svg").length === wanted, count);

@@ -1,5 +1,8 @@
 """Builds the manual as a site, and reads it from a folder in Chromium."""
 
+import ast
+import html
+import os
 import pathlib
 import re
 import shutil
@@ -28,7 +31,11 @@ def build(root, site):
     return code, errors
 
 
-class SmallManual(unittest.TestCase):
+def text_of(markup):
+    return " ".join(html.unescape(re.sub("<.*?>", "", markup)).split())
+
+
+class SmallTree(unittest.TestCase):
     """Works in a tree with an empty page for each page of docs/, so that a build is quick."""
 
     def setUp(self):
@@ -45,6 +52,8 @@ class SmallManual(unittest.TestCase):
             f"- [page]({page.relative_to(docs)})\n"
             for page in [*docs.rglob("*.md"), docs / "reference/openapi.yaml"]))
 
+
+class SmallManual(SmallTree):
     def build_with(self, markdown):
         (self.root / "docs/architecture.md").write_text("# Title\n\n" + markdown)
         return build(self.root, self.site)
@@ -77,6 +86,36 @@ class SmallManual(unittest.TestCase):
         code, errors = self.build_with("")
         self.assertEqual((code, list(self.site.iterdir())), (1, [self.site / "letter"]), errors)
 
+    def test_a_build_replaces_only_the_files_of_the_last_one(self):
+        pictures = self.root / "docs/pictures"
+        pictures.mkdir()
+        (pictures / "old.svg").touch()
+        self.assertEqual(self.build_with("first"), (0, ""))
+        shutil.rmtree(pictures)
+        own = [self.site / name for name in ("notes/a", ".git/HEAD", "guides/mine.svg", "../out")]
+        for file in own:
+            file.parent.mkdir(exist_ok=True)
+            file.write_text("mine")
+        (self.site / "link").symlink_to(self.root)
+        with open(self.site / "built-files.txt", "a", encoding="utf-8") as record:
+            record.write(f"../out\n{self.root}/out\nlink/out\nnotes\n\n")
+        self.assertEqual(self.build_with("second"), (0, ""))
+        self.assertFalse((self.site / "pictures").exists())
+
+        (self.root / "docs/guides/mine.svg").touch()
+        (self.site / "internals").rename(self.root / "moved")
+        (self.site / "internals").symlink_to(self.root / "moved")
+        code, errors = self.build_with("third")
+        self.assertEqual(code, 1)
+        self.assertRegex(errors, r"guides/mine.svg is in the way.*\n.*internals/.* is in the way")
+        self.assertIn("<p>second</p>", (self.site / "architecture.html").read_text())
+        self.assertEqual([file.read_text() for file in own], ["mine"] * len(own))
+
+    def test_html_in_a_page_is_text(self):
+        self.assertEqual(self.build_with("a <bucket>\n\n<script>b</script>\n"), (0, ""))
+        self.assertIn("<p>a &lt;bucket&gt;</p>\n<p>&lt;script&gt;b&lt;/script&gt;</p>",
+                      (self.site / "architecture.html").read_text())
+
     def test_links_into_the_source_tree_and_nested_lists(self):
         self.assertEqual(self.build_with(
             "[the limits](../base/limits.h), [`wire`](../base/wire), [a](../client/lock.h), "
@@ -86,6 +125,56 @@ class SmallManual(unittest.TestCase):
         self.assertIn('<a href="reference/cpp.html#clientlockh">a</a>, '
                       '<a href="reference/routes.html">b</a>', page)
         self.assertRegex(page, r"outer\s*<ul>\s*<li>inner")
+
+
+@unittest.skipUnless(shutil.which("dpkg"), "dpkg is not installed")
+class PackagesOffline(SmallTree):
+    """Runs make_packages where nothing can be downloaded. A script stands for dpkg-buildpackage."""
+
+    def setUp(self):
+        super().setUp()
+        shutil.copytree(SOURCE / "packaging", self.root / "packaging")
+        shutil.copy(SOURCE / "meson.build", self.root)
+        for name in ("coterie-node", "coterie", "cluster-admin", "coterie-bench",
+                     "client/libcoterie.a"):
+            self.add_script(f"build/{name}", "")
+        self.add_script("tests/setup", 'echo "setup $1"; [ "$1" = deb ]')
+        self.add_script("bin/npm", "exit 1")
+        self.add_script("bin/dpkg-buildpackage", 'case "$*" in *nomanual*) touch ../3.deb; esac')
+
+    def add_script(self, name, text):
+        (self.root / name).parent.mkdir(parents=True, exist_ok=True)
+        (self.root / name).write_text(f"#!/bin/sh\n{text}\n")
+        (self.root / name).chmod(0o755)
+
+    def make(self, *options):
+        return run(["packaging/make_packages", "--build", "build", "--output", "out", *options],
+                   cwd=self.root, env=os.environ | {"PATH": f"{self.root}/bin:{os.defpath}"})
+
+    def assert_manual_is_left_out(self):
+        code, out, errors = self.make()
+        self.assertEqual((code, out), (0, "setup deb\nsetup manual\nout/3.deb\n"), errors)
+        self.assertIn("coterie-doc is left out", errors)
+
+    def test_no_manual_asks_for_none_of_its_tools(self):
+        self.assertEqual(self.make("--no-manual"), (0, "setup deb\nout/3.deb\n", ""))
+        listed = run([SOURCE / "tests/setup", "--list", "deb"])[1].split()
+        self.assertEqual({"debhelper", "mkdocs", "doxygen"}.intersection(listed), {"debhelper"})
+
+    def test_without_tools_the_manual_is_left_out(self):
+        self.add_script("manual/build", f"exit {MISSING_TOOLS_EXIT}")
+        self.assert_manual_is_left_out()
+
+    def test_without_mermaid_the_manual_is_left_out(self):
+        self.assert_manual_is_left_out()
+
+    def test_a_broken_link_still_fails(self):
+        (self.root / "docs/architecture.md").write_text("# Title\n\n[a](#absent)")
+        code, _, errors = self.make()
+        if "tools are not installed" in errors:
+            self.skipTest(errors)
+        self.assertEqual(code, 1)
+        self.assertIn("#absent names no heading", errors)
 
 
 @unittest.skipUnless(shutil.which("chromium"), "chromium is not installed; run: tests/setup full")
@@ -115,6 +204,12 @@ class WholeManual(in_chromium.InChromium):
     def opens(self, page):
         self.user("opens", (self.site / page).as_uri())
 
+    def entries(self, reference):
+        """Returns the text under each heading of a generated page."""
+        page = (self.site / f"reference/{reference}.html").read_text().partition("</article>")[0]
+        return {text_of(title): text_of(body) for title, body in
+                re.findall(r'(?s)<h\d id=".*?">(.*?)<a class.*?</h\d>(.*?)(?=<h\d|$)', page)}
+
     def test_the_search_finds_guides_functions_and_routes(self):
         for query, target, text in (
                 ("kafka", "guides/kafka.html", "Kafka"),
@@ -125,6 +220,16 @@ class WholeManual(in_chromium.InChromium):
                 self.opens("guides/local.html")
                 self.user("finds", query, target)
                 self.user("sees", ".md-content", text)
+
+    def test_the_search_drops_small_words_unless_they_are_names(self):
+        for query, words in (("time to live", ["live", "time"]), ("Write::of", ["of", "write"]),
+                             ("with", ["with"])):
+            self.opens("index.html")
+            self.assertEqual(self.user("wordsFoundFor", query), words)
+
+    def test_the_address_can_start_a_search(self):
+        self.user("opens", (self.site / "index.html").as_uri() + "?q=kafka")
+        self.user("sees", '.md-search-result__item > a[href*="guides/kafka.html"]')
 
     def test_every_diagram_is_drawn_and_follows_the_theme(self):
         counts = {page: page.read_text().count('class="diagram"')
@@ -153,10 +258,43 @@ class WholeManual(in_chromium.InChromium):
     def test_the_references_show_only_public_names(self):
         text = "".join((self.site / f"reference/{name}.html").read_text()
                        for name in ("cpp", "python"))
-        self.assertEqual(re.findall(r"\b(?:impl_|CoreAccess|_inner|_session)\b", text), [])
+        self.assertEqual(re.findall(r"\b(?:impl_|CoreAccess|_inner|_session|_NEW)\b", text), [])
 
-    def test_the_site_has_no_symbolic_links(self):
-        self.assertEqual([path for path in self.site.rglob("*") if path.is_symlink()], [])
+    def test_the_references_are_complete(self):
+        header = (SOURCE / "client/client.h").read_text().partition(" private:")[0]
+        methods = re.findall(r"(?m)^  [^/ ][^(\n]* (\w+)\(", header)
+        self.assertLessEqual({"connect", "get", "poll"}, set(methods))
+        self.assertEqual({f"Client::{name}" for name in methods} - set(self.entries("cpp")), set())
+        package = (SOURCE / "client/python/coterie/__init__.py").read_text()
+        names = ast.literal_eval(re.search(r"(?s)__all__ = (\[.*?\])", package)[1])
+        self.assertEqual(set(names) - set(self.entries("python")), set())
+
+    def assert_entries(self, reference, patterns):
+        entries = self.entries(reference)
+        for name, pattern in patterns.items():
+            with self.subTest(name):
+                self.assertRegex(entries.get(name, ""), pattern)
+
+    def test_the_cpp_reference_has_the_comments_and_the_types_of_the_headers(self):
+        self.assert_entries("cpp", {
+            "count_of": "take the siblings", "fields_of": "take the siblings",
+            "Client::get": r"\) Reads the values", "Client::remove_fields": "Short forms",
+            "Client::transact": "Blocking calls.*Asynchronous versions",
+            "Client::expire": "^(?!.*Short forms).", "Client::poll": "^(?!.*Asynchronous).",
+            "LockOptions": "calls it at most once", "QueryValue": "The values are text, number",
+            "Leader": "its address std::uint64_t token = 0 The fencing", "wire::Quorum": "local",
+            "client/lock.h": "^Locks in", "client/values.h": "^The counters",
+            "Timestamp": "hybrid", "PartitionId": "index", "wire::Condition": "absent",
+            "wire::Action": "append", "merging::Operation": "verb", "Change": "See .*wire::Action"})
+
+    def test_the_python_reference_has_special_methods(self):
+        self.assert_entries("python", {
+            "Record.__bool__": "has a value", "Client.__enter__": "a with statement",
+            "Lock.__enter__": "a with statement", "AsyncLock.__aenter__": "async with statement"})
+
+    def test_the_routes_name_json_types_and_the_ways_to_log_in(self):
+        self.assert_entries("routes", {"Int64Input": r"Int64 or integer\.",
+                                       "Authentication": "Basic.*certificate"})
 
 
 if __name__ == "__main__":
