@@ -420,7 +420,7 @@ class Figures(unittest.TestCase):
         self.assertIn("nor from this commit and machine", self.figures().stderr)
         shutil.rmtree(self.output)
         (self.build / "couchdb").unlink()
-        self.assertIn("not on the PATH: couchdb", self.figures().stderr)
+        self.assertIn("not found: couchdb", self.figures().stderr)
 
 
 if __name__ == "__main__":
