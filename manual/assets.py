@@ -4,10 +4,11 @@ import json
 import shutil
 from pathlib import Path
 
-from .faults import DownloadFailed, run
+from .faults import DownloadFailed, Faults, run
 
 NPM = ["npm", "ci", "--ignore-scripts", "--prefer-offline", "--no-audit", "--no-fund",
        "--no-update-notifier", "--fetch-retries=1", "--fetch-timeout=30000"]
+WRONG_LOCK = ("EINTEGRITY", "EUSAGE")  # npm's codes for a wrong checksum and a stale lock file
 MERMAID = {"mermaid.js": "dist/mermaid.tiny.js", "mermaid-LICENSE.txt": "LICENSE"}
 # These files are for web servers, for debuggers, or for other languages than English.
 UNUSED = ("404.html", "sitemap.xml*", "assets/*/*.map", "assets/javascripts/lunr",
@@ -18,7 +19,12 @@ def add_mermaid(root: Path, site: Path, scratch: Path) -> None:
     """npm fetches the version in package-lock.json, and verifies its checksum."""
     for name in ("package.json", "package-lock.json"):
         shutil.copy(root / "manual" / name, scratch)
-    run(NPM, scratch, DownloadFailed)
+    try:
+        run(NPM, scratch)
+    except Faults as fault:
+        if any(code in str(fault) for code in WRONG_LOCK):
+            raise
+        raise DownloadFailed(str(fault)) from fault
     for name, source in MERMAID.items():
         shutil.copyfile(scratch / "node_modules/@mermaid-js/tiny" / source, site / "assets" / name)
 

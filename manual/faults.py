@@ -15,9 +15,9 @@ class DownloadFailed(Faults):
     """The pages are sound, but a library cannot be fetched."""
 
 
-def run(command: list[str], folder: Path, failure: type[Faults] = Faults) -> None:
+def run(command: list[str], folder: Path) -> None:
     """Runs a tool, and shows its output only if it fails."""
     done = subprocess.run(command, cwd=folder, text=True, stdin=subprocess.DEVNULL,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
     if done.returncode != 0:
-        raise failure(f"{command[0]} failed:", done.stdout.strip())
+        raise Faults(f"{command[0]} failed:", done.stdout.strip())

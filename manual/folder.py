@@ -8,6 +8,7 @@ from pathlib import Path
 from .faults import Faults
 
 RECORD = "built-files.txt"  # lists the files that a build has written
+FIRST_LINE = "# The next manual/build replaces these files.\n"
 
 
 def replace_site(site: Path, folder: Path) -> None:
@@ -16,10 +17,11 @@ def replace_site(site: Path, folder: Path) -> None:
         return path.is_relative_to(folder) and path.resolve() == path
 
     record = folder / RECORD
-    if record.is_file() and is_inside(record):
-        listed = [folder / name for name in record.read_text(encoding="utf-8").splitlines()]
+    text = record.read_text("utf-8", "replace") if record.is_file() and is_inside(record) else ""
+    if text.startswith(FIRST_LINE):
+        listed = [folder / name for name in text.splitlines()[1:]]
     elif folder.is_file() or any(folder.glob("*")):
-        raise Faults(f"{folder} is not empty and has no {RECORD}; choose another folder")
+        raise Faults(f"{folder} is not empty, and no build has written it; choose another folder")
     else:
         listed = []
     old = {path for path in listed if is_inside(path) and path.is_file()} - {record}
@@ -34,7 +36,7 @@ def replace_site(site: Path, folder: Path) -> None:
             os.removedirs(path.parent)  # removes only empty folders, and `folder` has the record
     # The record comes first, so that the next build can replace an interrupted one.
     folder.mkdir(parents=True, exist_ok=True)
-    record.write_text("".join(f"{name}\n" for name in names), encoding="utf-8")
+    record.write_text(FIRST_LINE + "".join(f"{name}\n" for name in names), encoding="utf-8")
     for name in names:
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
         shutil.copyfile(site / name, folder / name)

@@ -111,6 +111,13 @@ class SmallManual(SmallTree):
         self.assertIn("<p>second</p>", (self.site / "architecture.html").read_text())
         self.assertEqual([file.read_text() for file in own], ["mine"] * len(own))
 
+    def test_a_list_of_the_user_is_not_taken_for_that_of_a_build(self):
+        self.site.mkdir()
+        (self.site / "mine").touch()
+        (self.site / "built-files.txt").write_text("first\nmine\n")
+        self.assertEqual(self.build_with("text")[0], 1)
+        self.assertTrue((self.site / "mine").exists())
+
     def test_html_in_a_page_is_text(self):
         self.assertEqual(self.build_with("a <bucket>\n\n<script>b</script>\n"), (0, ""))
         self.assertIn("<p>a &lt;bucket&gt;</p>\n<p>&lt;script&gt;b&lt;/script&gt;</p>",
@@ -168,13 +175,20 @@ class PackagesOffline(SmallTree):
     def test_without_mermaid_the_manual_is_left_out(self):
         self.assert_manual_is_left_out()
 
-    def test_a_broken_link_still_fails(self):
-        (self.root / "docs/architecture.md").write_text("# Title\n\n[a](#absent)")
+    def assert_fails(self, words):
         code, _, errors = self.make()
         if "tools are not installed" in errors:
             self.skipTest(errors)
         self.assertEqual(code, 1)
-        self.assertIn("#absent names no heading", errors)
+        self.assertIn(words, errors)
+
+    def test_a_broken_link_still_fails(self):
+        (self.root / "docs/architecture.md").write_text("# Title\n\n[a](#absent)")
+        self.assert_fails("#absent names no heading")
+
+    def test_a_wrong_checksum_still_fails(self):
+        self.add_script("bin/npm", "echo npm error code EINTEGRITY; exit 1")
+        self.assert_fails("EINTEGRITY")
 
 
 @unittest.skipUnless(shutil.which("chromium"), "chromium is not installed; run: tests/setup full")
