@@ -3,6 +3,8 @@
 A test is a unittest file NAME_test.py; it finds the programs through COTERIE_BUILD.
 """
 
+import contextlib
+import glob
 import os
 import shutil
 import signal
@@ -37,6 +39,18 @@ def wait_until(condition, what, patience=PATIENCE):
         time.sleep(min(max(0.05, waited / 10), 0.25))
 
 
+def wait_frozen(pid):
+    """After SIGSTOP, all threads run on until one of them gets a core and takes the signal."""
+    def is_frozen():
+        states = set()
+        for path in glob.glob(f"/proc/{pid}/task/*/stat"):
+            with contextlib.suppress(OSError), open(path, encoding="utf-8") as file:
+                states.add(file.read().rpartition(") ")[2][:1])
+        return "T" in states or states <= {"Z"}  # a process that has ended runs no more either
+
+    wait_until(is_frozen, f"process {pid} stops")
+
+
 class Peer(NodeProcess):
     """`before` is a command that runs the program, for example in a network namespace."""
 
@@ -50,6 +64,11 @@ class Peer(NodeProcess):
     def start(self, preload=None, arguments=()):
         self.spawn([*self.before, self.program, *arguments],
                    {"LD_PRELOAD": preload} if preload else {})
+
+    def signal(self, number):
+        super().signal(number)
+        if number == signal.SIGSTOP:
+            wait_frozen(self.process.pid)
 
     def terminate(self):
         """Sends SIGTERM. Returns the exit code."""

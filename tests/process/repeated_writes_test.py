@@ -13,7 +13,7 @@ import threading
 import unittest
 
 import namespaces
-from cluster import ADMIN, PATIENCE, run, wait_until
+from cluster import ADMIN, PATIENCE, run, wait_frozen, wait_until
 
 RESOLVERS = ("siblings", "lww", "merge")
 
@@ -39,6 +39,8 @@ def ask(*request, **options):
 def tell(number, *nodes):
     for node in nodes:
         os.kill(node["process"], number)
+        if number == signal.SIGSTOP:
+            wait_frozen(node["process"])
 
 
 class RepeatedWrites(unittest.TestCase):
