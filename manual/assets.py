@@ -2,29 +2,37 @@
 
 import json
 import shutil
+import subprocess
 from pathlib import Path
 
-from .faults import DownloadFailed, Faults, run
+from .faults import DownloadFailed, Faults
 
-NPM = ["npm", "ci", "--ignore-scripts", "--prefer-offline", "--no-audit", "--no-fund",
+NPM = ["npm", "ci", "--json", "--ignore-scripts", "--prefer-offline", "--no-audit", "--no-fund",
        "--no-update-notifier", "--fetch-retries=1", "--fetch-timeout=30000"]
-WRONG_LOCK = ("EINTEGRITY", "EUSAGE")  # npm's codes for a wrong checksum and a stale lock file
+# npm's codes for a wrong checksum, a stale lock file and a full disk.
+LOCAL_FAULTS = ("EINTEGRITY", "EUSAGE", "ENOSPC")
 MERMAID = {"mermaid.js": "dist/mermaid.tiny.js", "mermaid-LICENSE.txt": "LICENSE"}
 # These files are for web servers, for debuggers, or for other languages than English.
 UNUSED = ("404.html", "sitemap.xml*", "assets/*/*.map", "assets/javascripts/lunr",
           "assets/javascripts/workers", "assets/images", "search/search_index.json")
 
 
+def error_code_in(output: str) -> str | None:
+    try:
+        return str(json.loads(output)["error"]["code"])
+    except (ValueError, KeyError):
+        return None
+
+
 def add_mermaid(root: Path, site: Path, scratch: Path) -> None:
     """npm fetches the version in package-lock.json, and verifies its checksum."""
     for name in ("package.json", "package-lock.json"):
         shutil.copy(root / "manual" / name, scratch)
-    try:
-        run(NPM, scratch)
-    except Faults as fault:
-        if any(code in str(fault) for code in WRONG_LOCK):
-            raise
-        raise DownloadFailed(str(fault)) from fault
+    done = subprocess.run(NPM, cwd=scratch, text=True, stdin=subprocess.DEVNULL,
+                          capture_output=True, check=False)
+    if done.returncode != 0:
+        failure = Faults if error_code_in(done.stdout) in LOCAL_FAULTS else DownloadFailed
+        raise failure("npm failed:", done.stderr.strip())
     for name, source in MERMAID.items():
         shutil.copyfile(scratch / "node_modules/@mermaid-js/tiny" / source, site / "assets" / name)
 

@@ -187,8 +187,9 @@ class PackagesOffline(SmallTree):
         self.assert_fails("#absent names no heading")
 
     def test_a_wrong_checksum_still_fails(self):
-        self.add_script("bin/npm", "echo npm error code EINTEGRITY; exit 1")
-        self.assert_fails("EINTEGRITY")
+        self.add_script("bin/npm", """echo '{"error": {"code": "EINTEGRITY"}}'
+                                      echo wrong checksum >&2; exit 1""")
+        self.assert_fails("wrong checksum")
 
 
 @unittest.skipUnless(shutil.which("chromium"), "chromium is not installed; run: tests/setup full")
