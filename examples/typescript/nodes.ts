@@ -8,7 +8,7 @@ export type Schemas = components["schemas"];
 type Answer<T> = { data?: T; error?: Schemas["Failure"] };
 
 const TRIES = 12;
-/** A node tries for ten seconds itself. */
+/** Longer than the ten seconds for which a node itself retries a request. */
 const PATIENCE_MS = 12_000;
 
 export function textOf(bytes: Schemas["Bytes"]): string {

@@ -79,6 +79,7 @@ async function sellWhileNodeDies(shop: Shop, nodes: Nodes): Promise<void> {
     repeated += orders.length;
   }
   assert.ok(repeated < stock);
+  await assert.rejects(shop.watchOrders(new AbortController().signal, "no cursor").next(), /cursor/);
 }
 
 async function migrateBesideWriters(shop: Shop, nodes: Nodes): Promise<void> {

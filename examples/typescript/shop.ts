@@ -33,7 +33,7 @@ export class Shop {
     ]);
   }
 
-  /** A cart is a map that merges, so two devices can fill it at once. */
+  /** A cart is a map that merges, so two devices can fill it at once. README.md names the risk of a late attempt. */
   async setInCart(customer: string, product: string, amount: number): Promise<void> {
     await this.nodes.run("carts", {
       op: "change",
