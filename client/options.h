@@ -148,9 +148,9 @@ struct PutOptions {
   /// `local` or below the bucket's W.
   Quorum r{};
   Session session{};  ///< as in GetOptions
-  /// Makes the write read `r` owners first, and fail with `condition_failed` if a conflicting write
-  /// was acknowledged before. Two writes at the same time may both pass, unless the bucket is
-  /// linearizable. It cannot be combined with `replaces_in_doubt`, or with a merging bucket.
+  /// The node first reads the record from `r` owners. If the record fails this check, the call ends
+  /// with `condition_failed`. Two writes at the same time may both pass, unless the bucket is
+  /// linearizable. Not allowed in a merging bucket, or together with `replaces_in_doubt`.
   Precheck precheck = Precheck::none;
 };
 

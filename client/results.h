@@ -172,8 +172,8 @@ struct ScanPage {
   std::uint64_t count = 0;
   /// As in GetResult.
   bool is_weak = false;
-  /// Explains an empty page if the client sees that the bounds cannot match. The text is for
-  /// people.
+  /// If the page is empty because no record can lie between the bounds, this message says why.
+  /// Otherwise it is empty. Its wording may change, so show it but do not parse it.
   std::string warning{};
 };
 

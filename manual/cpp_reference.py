@@ -11,9 +11,9 @@ from .pages import Page
 from .reference import Entry, Section, reference_page
 
 MAIN_HEADER = "client/client.h"
-# The SDK's signatures use these headers. The other installed headers are not for users.
+# The reference also shows these headers, because the SDK's functions use their types.
 BASE_HEADERS = ("base/error.h", "base/bytes.h")
-# They also use these names. The rest of these headers is not shown.
+# From each of these headers, the reference shows only the listed types.
 BORROWED = {"base/hlc.h": "Timestamp", "base/ids.h": "Id PartitionId EpochNumber",
             "base/wire/batch.h": "wire::Condition wire::Action",
             "base/wire/field_types.h": "wire::Quorum",
@@ -70,8 +70,8 @@ def _group_comments(header: str, line: int) -> Iterator[str]:
 def _run_doxygen(texts: dict[str, str], root: Path, scratch: Path) -> list[Element]:
     """Returns the namespaces, classes and structs."""
     for header, text in texts.items():
-        # Doxygen cuts some /// comments after their first line, but reads /** */ well. Its option
-        # MULTILINE_CPP_IS_BRIEF is no help, because it joins the comments of neighboring members.
+        # Convert /// comments to /** */, because Doxygen splits some of them after the first line.
+        # Its option MULTILINE_CPP_IS_BRIEF would instead join the comments of neighboring members.
         text = re.sub(r"(?m)(^ *///(?!<).*\n)+", lambda lines: re.sub(
             r"(?m)^( *)///", r"\1 * ", lines[0]).replace(" * ", "/**", 1)[:-1] + " */\n", text)
         text = text.replace(" local = ", " local= ")  # Doxygen would take this name for a keyword

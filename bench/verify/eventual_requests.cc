@@ -195,7 +195,7 @@ void write_in_transaction(Caller& caller, const Known& known, Action action) {
       known.values.empty()
           ? client::Condition::absent()
           : client::Condition::value(text_of(caller, area, known.key, known.values[0]));
-  // If the other key is the home, the record is still locked when the answer comes.
+  // If the transaction commits at its other key, the record is still locked after the answer.
   const client::Transaction transaction{
       .bucket = area.bucket,
       .steps = {{key.partition_key, std::move(change)},

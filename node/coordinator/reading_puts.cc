@@ -10,7 +10,7 @@ namespace {
 
 /// A client that asks for a weaker write wants it to succeed with fewer owners. So must its read.
 wire::Quorum r_before(const wire::Put& put, const Bucket& bucket) {
-  if (put.precheck != wire::Precheck::none) return put.r;  // it promises more than its write
+  if (put.precheck != wire::Precheck::none) return put.r;  // a lower W must not weaken it
   if (!bucket.is_merging() || is_planted("change reads one")) return {1};
   if (put.r != wire::Quorum() || put.w == wire::Quorum()) return put.r;
   if (put.w.count == wire::Quorum::local) return put.w;

@@ -230,7 +230,7 @@ void Indexes::draft_page(const Write& write, std::span<KeptIndex* const> indexes
       pages_, indexes, reader_);
   for (std::size_t i = 0; i < indexes.size(); ++i) {
     RegisterDraft& made = drafts[i];
-    // The copy is being erased. A scrub then erases its entries, which needs no reads.
+    // A write without a value erases this node's copy. A scrub erases its entries later.
     const bool leaves_entries = !write.value && made.change != Counts();
     if (!write.value) {
       std::erase_if(made.suspected,

@@ -30,7 +30,7 @@ void sort_once(std::vector<RegisterDraft::Entry>& entries) {
   entries.erase(std::ranges::unique(entries).begin(), entries.end());
 }
 
-/// Turns the versions of one PageWrite into the drafts of its indexes.
+/// Computes, for each index, which entries a PageWrite adds and which it may make outdated.
 class Drafter {
  public:
   Drafter(BytesView register_key, std::span<KeptIndex* const> indexes, TermReader& reader)

@@ -27,7 +27,7 @@ struct RegisterWatch {
   std::uint64_t incarnation = 0;  ///< as in wire::IndexScanReply; 0 until a query has asked
 
   void suspect(BytesView record, BytesView entry);
-  /// The eraser leaves those marks whose locks the copy still has.
+  /// Suspects all marks. The eraser keeps a mark if this copy still has its lock.
   void suspect_marks();
   /// A scrub waits while this is true.
   [[nodiscard]] bool is_crowded() const { return suspects.size() >= limits::index_suspects / 2; }

@@ -60,7 +60,7 @@ class Comparison {
   }
 
  private:
-  /// During a build, a record that only moves to another page could get behind the build.
+  /// A build would miss a record that moves to a page which the build has already read.
   [[nodiscard]] bool lists_all() const {
     return write_.reason == PageWrite::Reason::build ||
            (write_.reason == PageWrite::Reason::write_in_build && !is_planted("moves pass builds"));

@@ -22,7 +22,7 @@ std::span<const Sibling> siblings_that_count(const Record& record, Resolver reso
   return {&*std::ranges::max_element(all, {}, rank), 1};
 }
 
-/// The delete of one of several siblings leaves nothing but its dot.
+/// Returns true if `seen` lacks a write. This also finds a delete, which leaves only its dot.
 bool has_unseen_dot(const Record& record, const VersionVector& seen) {
   return std::ranges::any_of(record.context.entries(), [&seen](const VersionVector::Entry& entry) {
     return !is_trace(entry) && seen.sequence(entry.first) < entry.second;

@@ -6,8 +6,8 @@
 
 namespace coterie::replica {
 
-/// Fails with `condition_failed` if `record` does not meet the request's precheck, and with
-/// `unavailable` if that depends on a clock in doubt. `seen` is from the request's context.
+/// Checks `record` against the request's precheck. `seen` is from the request's context. Errors:
+/// condition_failed; unavailable if the node's clock is too unsure to tell if a value has expired.
 [[nodiscard]] Result<void> run_precheck(const Record& record, const VersionVector& seen,
                                         const MintRequest& request);
 

@@ -51,7 +51,7 @@ class Prechecks(WithCluster):
             winners = [list(pool.map(lambda http, key=f"{self.key}{at}": http.put(
                 "newest", key, "v", precheck="absent").status, clients)).count(204)
                 for at in range(20)]
-        # A node that is slow for a moment loses its place, and two rivals may then pass.
+        # While the first owner is slow, another one takes writes too, so two puts may both pass.
         self.assertGreaterEqual(winners.count(1), 18, winners)
         self.assertNotIn(0, winners)
 

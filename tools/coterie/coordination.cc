@@ -32,7 +32,7 @@ void add_conditions(CLI::App& put, Coordination& out) {
 
 void add_amount(CLI::App& add, Coordination& out) {
   add.add_option("number", out.amount, "what to add; it may be negative")->required();
-  // CLI11 takes an empty text for no option, so an unset variable would remove the bound.
+  // CLI11 treats an empty value as a missing option, so an unset variable would drop the bound.
   const auto is_given = [](const std::string& text) {
     return std::string(text.empty() ? "the bound is empty" : "");
   };

@@ -91,8 +91,8 @@ Exit run_add(const Arguments& arguments, client::Client& client) {
   if (!done && done.error().reason == ErrorReason::needs_linearizable && !wanted.has_bounds()) {
     Error error = done.error();
     error.message +=
-        ". Counters work there, or in a bucket from: cluster-admin bucket create NAME --resolver "
-        "merge";
+        ". Counters also work in a merging bucket. To create one, run: cluster-admin bucket create "
+        "NAME --resolver merge";
     return complain(arguments, error);
   }
   if (!done) return complain(arguments, done.error());

@@ -343,7 +343,7 @@ class AsyncBucket:
                             through: QueryValue | None = None, prefix: Data | None = None,
                             key: Data | None = None, cursor: str | None = None,
                             on_progress: Callable[[Rewritten], object] | None = None) -> Rewritten:
-        """Is like rewrite(), for the records of find(). A record that no longer matches is left."""
+        """Like rewrite(), for the records of find(). Skips records that no longer match."""
         strict = self._strict()
 
         def query(within: Data | None) -> Query:
@@ -387,7 +387,7 @@ class AsyncBucket:
                     {"part": part, "parts": parts}).pages()
 
     def _strict(self) -> AsyncBucket:
-        """Returns this bucket without the options with which a read could miss a write."""
+        """Returns a copy of this bucket with sloppy=False, and without a numeric r."""
         def strict(options: dict[str, Any]) -> dict[str, Any]:
             return {name: value for name, value in options.items()
                     if name != "r" or not isinstance(value, int)} | {"sloppy": False}

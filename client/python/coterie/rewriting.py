@@ -37,7 +37,7 @@ class Rewritten:
     seen: int
     changed: int
     deleted: int
-    #: With this cursor, a later call goes on behind these records. None if the work is done.
+    #: Pass this cursor to a later call to resume. None if the work is done.
     cursor: str | None = field(repr=False)
 
 

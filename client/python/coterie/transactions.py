@@ -63,7 +63,7 @@ class Step:
         return self._when(value=to_json(value))
 
     def if_at_least(self, number: int) -> Step:
-        """The record must have a number as for increment(). if_at_most() may follow."""
+        """Requires at least this whole number; absent counts as 0. Combines with if_at_most()."""
         return self._when(at_least=to_int64(number))
 
     def if_at_most(self, number: int) -> Step:

@@ -51,7 +51,7 @@ void Eraser::read(index::KeptIndex& index, Bytes record) {
                key = std::move(record)](const Result<wire::ApplyReply>& reply) {
     --reads_;
     const auto kept = parts_.indexes.kept().find(id);
-    // The index may have been dropped or built anew.
+    // Ignore the reply if the index was dropped or rebuilt during the read.
     if (kept != parts_.indexes.kept().end() && kept->second.watch == watch) {
       std::optional<index::RecordReading> found;
       if (const auto result = record_in(reply)) {

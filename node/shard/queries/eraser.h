@@ -13,8 +13,8 @@
 
 namespace coterie::queries {
 
-/// Reads the records of one shard's suspects (index::Suspects) linearizably, and erases the entries
-/// that they do not need. It works in passes. Used by one thread.
+/// Erases outdated index entries in linearizable buckets. For each entry in index::Suspects, a
+/// linearizable read of its record decides whether the entry is still needed. Used by one thread.
 class Eraser {
  public:
   struct Parts {

@@ -54,7 +54,7 @@ class Gatherer {
     Duration timeout;
     coordinator::Breadth breadth = coordinator::Breadth::none;  ///< for a session, beside `r`
     const coordinator::Floors* floors = nullptr;  ///< if set, their unexcused() owners must answer
-    /// If set, only these shards count, and only while their state stays the same.
+    /// If set, only the shards in it are asked. An answer is refused if its State has changed.
     std::shared_ptr<const Greeting> greeting = {};
     /// If not 0, the round fails after this time. A new greeting can then choose other shards.
     Duration hang_timeout = {};

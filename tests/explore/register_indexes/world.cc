@@ -279,7 +279,7 @@ class World::Steps {
         next.query = gathers;
       }
     }
-    // After an entry, the query would read the record, and keep its promise.
+    // An owner with an entry cannot cause a miss, because the query then reads the record.
     if (now_.query != gathers || !before.has_sent_marks || before.has_sent_nothing ||
         copy.names_record)
       return;

@@ -28,7 +28,7 @@ struct Scope {
   std::uint8_t builds = 0;  ///< an owner loses its entries; a new owner is like that, too
   bool has_pages = false;
   bool starts_with_match = false;
-  bool has_exception = true;  ///< for a write that a build has found while it was undecided
+  bool has_exception = true;  ///< a query may miss a write that was undecided during a build
 };
 
 struct Owner {

@@ -39,7 +39,7 @@ struct Remarks {
 };
 
 [[nodiscard]] std::unique_ptr<EntryReader> read_table(std::unique_ptr<Rows> rows, Columns columns);
-/// Reads JSON objects, which may span several lines. `text` must outlive the reader.
+/// Returns a reader of JSON objects, each on one or more lines. `text` must outlive the reader.
 [[nodiscard]] std::unique_ptr<EntryReader> read_objects(Text& text, const FileChoice& choice,
                                                         std::shared_ptr<Remarks> remarks);
 /// Reads one JSON object from each line. `text` must outlive the reader.
