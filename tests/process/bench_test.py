@@ -412,6 +412,8 @@ class Figures(unittest.TestCase):
         self.program("coterie-bench", "exit 1")
         self.assertEqual(self.figures().returncode, 0)
         self.assertIn("42 a second", kept.read_text())
+        kept.write_text(kept.read_text().replace("\n", " --another-option\n", 1))
+        self.assertIn("failed or disturbed: requests", self.figures().stderr)
 
     def test_a_folder_takes_the_figures_of_one_commit_and_of_all_peers(self):
         self.program("coterie-bench", "")
