@@ -186,10 +186,18 @@ class PackagesOffline(SmallTree):
         (self.root / "docs/architecture.md").write_text("# Title\n\n[a](#absent)")
         self.assert_fails("#absent names no heading")
 
+    def let_npm_fail(self, code, message):
+        self.add_script("bin/npm", f"""
+            case "$*" in *--json*) echo '{{"error": {{"code": "{code}"}}}}';; esac
+            echo {message} >&2; exit 1""")
+
     def test_a_wrong_checksum_still_fails(self):
-        self.add_script("bin/npm", """echo '{"error": {"code": "EINTEGRITY"}}'
-                                      echo wrong checksum >&2; exit 1""")
+        self.let_npm_fail("EINTEGRITY", "wrong checksum")
         self.assert_fails("wrong checksum")
+
+    def test_the_code_of_npm_counts_and_not_its_message(self):
+        self.let_npm_fail("ETIMEDOUT", "no answer after EINTEGRITY in the cache")
+        self.assert_manual_is_left_out()
 
 
 @unittest.skipUnless(shutil.which("chromium"), "chromium is not installed; run: tests/setup full")
