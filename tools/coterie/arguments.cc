@@ -363,9 +363,9 @@ CLI::Option* add_precheck(CLI::App& command, Arguments& out) {
       .add_option_function<std::string>(
           "--precheck",
           [&out](const std::string& name) { out.precheck = *wire::precheck_named(name); },
-          "unchanged: write only if nobody has written the key since the read that gave --context. "
-          "absent: write only if the key has no value. In an eventual bucket, two writes at the "
-          "same time may both pass")
+          "unchanged: write only if the key has a value, and nobody has written it since the read "
+          "that gave --context. absent: write only if the key has no value. In an eventual bucket, "
+          "two writes at the same time may both pass")
       ->check(CLI::IsMember({"unchanged", "absent"}));
 }
 
