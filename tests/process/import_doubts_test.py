@@ -3,36 +3,37 @@ deletes the key, and the command must not bring it back."""
 
 import json
 import socket
-import socketserver
 import subprocess
 import threading
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from cluster import ADMIN, PATIENCE
-from moving_test import DONE, FAILED, UNKNOWN, Relay, WithRedis
+from cluster import ADMIN, PATIENCE, wait_until
+from moving_test import DONE, FAILED, UNKNOWN, Relay, RelayServer, WithRedis
 from redis_cluster import ATOMIC, EVENTUAL, MERGING, PLAIN, with_merging
 
 DEADLINE_S = 3
 DEADLINE = f"--deadline={DEADLINE_S}s"
 NOT_FOUND = 3
+REVISIONS_A_GENERATION = 1 << 32
 SETTINGS = """[[bucket]]
 name = "siblings"
 [[bucket]]
 name = "ordered"
 kind = "linearizable"
 [purge]
-interval_seconds = 1
+interval_seconds = %d
 [advertise]
 """
 
 
 class Loss:
-    """Loses the answers to a write until its call has failed, and runs `in_between` once."""
+    """Loses the answers to a write until its call has failed, and runs `delete` once."""
 
-    def __init__(self, in_between):
-        self.in_between, self.ends, self.is_done = in_between, None, threading.Event()
+    def __init__(self, delete):
+        self.delete, self.ends, self.is_done = delete, None, threading.Event()
+        self.has_found_key = False
 
     def hook(self):
         if self.ends is None:
@@ -43,28 +44,59 @@ class Loss:
         return (lambda: None) if is_same_call else None
 
     def run(self):
-        self.in_between()
+        self.has_found_key = self.delete()
         self.is_done.set()
 
 
-class DeletedInBetween(WithRedis):
+class BehindRelays(WithRedis):
+    def start(self, purge_interval_s):
+        self.hooks = {}
+        self.cluster = self.enterContext(with_merging(peers=1, partitions=16))
+        peer = self.cluster.peers[0]
+        with open(peer.config, "a", encoding="utf-8") as config:
+            config.write(SETTINGS % purge_interval_s)
+            for port in ("client", "redis"):
+                config.write(f'{port} = "{self.relay(peer.ports[port])}"\n')
+        self.cluster.start()
+
     def relay(self, port):
         def hook(sent):
             return next((act() for word, act in list(self.hooks.items()) if word in sent), None)
 
-        relay = self.enterContext(socketserver.ThreadingTCPServer(("127.0.0.1", 0), Relay))
+        relay = self.enterContext(RelayServer(("127.0.0.1", 0), Relay))
         relay.target, relay.hook = port, hook
         threading.Thread(target=relay.serve_forever, daemon=True).start()
         self.addCleanup(relay.shutdown)
         return "%s:%d" % relay.server_address
 
+
+class DeletedInBetween(BehindRelays):
+    def run_with_loss(self, value, delete, words, stdin=b"", runs=3):
+        """Runs a command that writes `value`. `delete` returns whether it has found the key.
+
+        The node refuses a write of the SDK that arrives over a second late, as on a busy machine.
+        Then there is no key to delete, so the test runs the command again."""
+        for _ in range(runs):
+            loss = Loss(delete)
+            self.hooks[value] = loss.hook
+            done = subprocess.run(self.command(*words, DEADLINE), input=stdin, capture_output=True,
+                                  check=False, timeout=3 * PATIENCE)
+            self.assertTrue(loss.is_done.is_set(), done)
+            if loss.has_found_key:
+                break
+            delete()
+        self.assertTrue(loss.has_found_key, done)
+        return done
+
     def stays_deleted(self, bucket, key, value, words, stdin=b""):
         """`key` has the arguments that name the record."""
-        loss = Loss(lambda: self.ends(DONE, "delete", "-b", bucket, *key))
-        self.hooks[value] = loss.hook
-        done = subprocess.run(self.command(*words, DEADLINE), input=stdin, capture_output=True,
-                              check=False, timeout=3 * PATIENCE)
-        self.assertTrue(loss.is_done.is_set(), done)
+        def delete():
+            done = subprocess.run(self.command("delete", "-b", bucket, *key), capture_output=True,
+                                  check=False, timeout=PATIENCE)
+            self.assertIn(done.returncode, (DONE, NOT_FOUND), done)
+            return done.returncode == DONE
+
+        done = self.run_with_loss(value, delete, words, stdin)
         self.ends(NOT_FOUND, "get", "-b", bucket, *key)
         return done
 
@@ -92,40 +124,15 @@ class DeletedInBetween(WithRedis):
     def from_redis(self, source, database, bucket, key, is_set=False):
         value = b"first%d:" % source
         (self.theirs(source).sadd if is_set else self.theirs(source).set)(key, value)
-        loss = Loss(lambda: self.assertEqual(self.ours(database).delete(key), 1))
-        self.hooks[value] = loss.hook
-        done = subprocess.run(
-            self.command("import", self.url, f"--database={source}", "-b", bucket, DEADLINE),
-            capture_output=True, check=False, timeout=3 * PATIENCE)
-        self.assertTrue(loss.is_done.is_set(), done)
+        done = self.run_with_loss(value, lambda: self.ours(database).delete(key) == 1,
+                                  ["import", self.url, f"--database={source}", "-b", bucket],
+                                  runs=1 if database in (PLAIN, ATOMIC) else 3)
         self.assertFalse(self.ours(database).exists(key), done)
         self.assertEqual(done.returncode, FAILED if key.encode() in done.stderr else DONE, done)
 
-    def half_a_batch(self, source):
-        """The keys share a register, and only one command of the lost batch takes effect."""
-        values = {f"{{shared}}{n}": b"half of a batch" for n in range(3)}
-        self.theirs(source).mset(values)
-        self.ours().set("{shared}old", "")
-
-        def lose():
-            del self.hooks[b"half of a batch"]
-            self.ours().set("{shared}0", "half of a batch")
-            return b""
-
-        self.hooks[b"half of a batch"] = lose
-        counts, _ = self.imports(self.url, f"--database={source}", "-b", "redis")
-        self.assertEqual(counts, {"imported": 3})
-        self.assertEqual({key: self.ours().get(key) for key in values}, values)
-
     def test_no_command_brings_a_deleted_key_back(self):
-        self.hooks = {}
-        self.cluster = self.enterContext(with_merging(peers=1, partitions=16))
+        self.start(purge_interval_s=1)
         peer = self.cluster.peers[0]
-        with open(peer.config, "a", encoding="utf-8") as config:
-            config.write(SETTINGS)
-            for port in ("client", "redis"):
-                config.write(f'{port} = "{self.relay(peer.ports[port])}"\n')
-        self.cluster.start()
         subprocess.run([ADMIN, "bucket", "create", "source", "--feed=1h", "--node",
                         peer.address("admin")], capture_output=True, check=True, timeout=PATIENCE)
         cases = [(self.from_redis, 1, PLAIN, "redis", "plain"),
@@ -133,8 +140,7 @@ class DeletedInBetween(WithRedis):
                  (self.from_redis, 3, ATOMIC, "redis-atomic", "atomic"),
                  (self.from_redis, 4, EVENTUAL, "redis-eventual", "newest"),
                  (self.from_redis, 5, MERGING, "merging", "text"),
-                 (self.from_redis, 6, MERGING, "merging", "members", True),
-                 (self.half_a_batch, 7)]
+                 (self.from_redis, 6, MERGING, "merging", "members", True)]
         for bucket in ("siblings", "redis-eventual", "merging", "ordered"):
             cases += [(self.from_lines, bucket, *words)
                       for words in ([], ["--overwrite"], ["--follow"])]
@@ -144,6 +150,61 @@ class DeletedInBetween(WithRedis):
             for case, run in [(case, pool.submit(*case)) for case in cases]:
                 with self.subTest(case[1:]):
                     run.result()
+
+
+class HalfABatch(BehindRelays):
+    """The relay drops a batch whose keys share a register. The test's own writes stand for the
+    commands of the batch that have run."""
+
+    def lose_batch(self, value, in_between):
+        def lose():
+            del self.hooks[value]
+            in_between()
+            return b""
+
+        self.hooks[value] = lose
+
+    def purge_partition_of(self, tag):
+        def generation():  # in each linearizable bucket, the tag has the same partition
+            self.ends(DONE, "put", "-b", "ordered", tag, "probe")
+            out, _ = self.ends(DONE, "get", "--json", "-b", "ordered", tag)
+            return json.loads(out)["revision"] // REVISIONS_A_GENERATION
+
+        before = generation()
+        in_every_partition = dict.fromkeys(range(300), "")
+        self.ours(EVENTUAL).mset(in_every_partition)
+        self.ours(EVENTUAL).delete(*in_every_partition)
+        wait_until(lambda: generation() > before, "a purge")
+
+    def test_the_other_keys_are_written_if_one_command_took_effect(self):
+        self.start(purge_interval_s=86400)
+        value = b"half of a batch"
+        values = {f"{{shared}}{n}": value for n in range(3)}
+        self.theirs().mset(values)
+        self.ours().set("{shared}old", "")
+        self.lose_batch(value, lambda: self.ours().set("{shared}0", value))
+        counts, _ = self.imports(self.url, "-b", "redis")
+        self.assertEqual(counts, {"imported": 3})
+        self.assertEqual({key: self.ours().get(key) for key in values}, values)
+
+    def test_a_key_that_was_deleted_before_a_purge_stays_deleted(self):
+        """The revision jumps after a purge. If the import counted the jump as one change, it would
+        miss the DEL."""
+        self.start(purge_interval_s=1)
+        value, ours = b"half of a batch", self.ours()
+        self.theirs().mset({"{shared}kept": value, "{shared}deleted": value})
+
+        def in_between():
+            ours.set("{shared}deleted", value)
+            ours.delete("{shared}deleted")
+            self.purge_partition_of("shared")
+            ours.set("{shared}kept", value)
+
+        self.lose_batch(value, in_between)
+        counts, said = self.imports(self.url, "-b", "redis", code=FAILED)
+        self.assertEqual(counts, {"imported": 1, "failed": 1}, said)
+        self.assertIn('"{shared}deleted"', said)
+        self.assertFalse(ours.exists("{shared}deleted"))
 
 
 class BehindAFirewall(WithRedis):

@@ -483,6 +483,11 @@ class Relay(socketserver.BaseRequestHandler):
                     break
 
 
+class RelayServer(socketserver.ThreadingTCPServer):
+    # Many clients connect at once. If the listen queue is full, a client tries again after 1 s.
+    request_queue_size = 128
+
+
 class Doubts(WithRedis):
     """Writes reach the node, but their answers are lost. Another client then writes the key."""
 
@@ -498,7 +503,7 @@ class Doubts(WithRedis):
                 return b""
             return None if word is None else lambda: self.lost[word](word)
 
-        relay = self.enterContext(socketserver.ThreadingTCPServer(("127.0.0.1", 0), Relay))
+        relay = self.enterContext(RelayServer(("127.0.0.1", 0), Relay))
         relay.target, relay.hook = port, hook
         threading.Thread(target=relay.serve_forever, daemon=True).start()
         self.addCleanup(relay.shutdown)
@@ -610,7 +615,7 @@ class Detours(WithRedis):
 
     @classmethod
     def setUpClass(cls):
-        cls.relay = cls.enterClassContext(socketserver.ThreadingTCPServer(("127.0.0.1", 0), Relay))
+        cls.relay = cls.enterClassContext(RelayServer(("127.0.0.1", 0), Relay))
         threading.Thread(target=cls.relay.serve_forever, daemon=True).start()
         cls.addClassCleanup(cls.relay.shutdown)
         cls.address = "%s:%d" % cls.relay.server_address
@@ -735,7 +740,7 @@ class Detours(WithRedis):
                 theirs.config_set("maxmemory", 1)
                 theirs.config_set("maxmemory", 0)
 
-        source = self.enterContext(socketserver.ThreadingTCPServer(("127.0.0.1", 0), Relay))
+        source = self.enterContext(RelayServer(("127.0.0.1", 0), Relay))
         source.target, source.hook = self.port, evict
         threading.Thread(target=source.handle_request, daemon=True).start()
         self.relay.target, self.relay.hook = self.cluster.redis_ports[0], lambda sent: None

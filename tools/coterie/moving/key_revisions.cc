@@ -58,7 +58,8 @@ void KeyRevisions::note(std::span<const redis::Saved> keys) {
 }
 
 /// Keys that share a register explain its changes: the head of a key has the revision of its last
-/// write. A change that no head explains may have deleted a key.
+/// write. A change that no head explains may have deleted a key. Skipped revisions count as
+/// changes, because the jump after a purge hides how many changes came before it.
 std::vector<bool> KeyRevisions::unwritten(std::span<const redis::Saved> keys) {
   struct Since {
     std::uint64_t changes = 0;
