@@ -29,11 +29,10 @@ interval_seconds = %d
 
 
 class Loss:
-    """Loses the answers to a write until its call has failed, and runs `delete` once."""
+    """Loses the answers to a write until its call has failed, and runs `in_between` once."""
 
-    def __init__(self, delete):
-        self.delete, self.ends, self.is_done = delete, None, threading.Event()
-        self.has_found_key = False
+    def __init__(self, in_between):
+        self.in_between, self.ends, self.is_done = in_between, None, threading.Event()
 
     def hook(self):
         if self.ends is None:
@@ -44,7 +43,7 @@ class Loss:
         return (lambda: None) if is_same_call else None
 
     def run(self):
-        self.has_found_key = self.delete()
+        self.in_between()
         self.is_done.set()
 
 
@@ -71,32 +70,13 @@ class BehindRelays(WithRedis):
 
 
 class DeletedInBetween(BehindRelays):
-    def run_with_loss(self, value, delete, words, stdin=b"", runs=3):
-        """Runs a command that writes `value`. `delete` returns whether it has found the key.
-
-        The node refuses a write of the SDK that arrives over a second late, as on a busy machine.
-        Then there is no key to delete, so the test runs the command again."""
-        for _ in range(runs):
-            loss = Loss(delete)
-            self.hooks[value] = loss.hook
-            done = subprocess.run(self.command(*words, DEADLINE), input=stdin, capture_output=True,
-                                  check=False, timeout=3 * PATIENCE)
-            self.assertTrue(loss.is_done.is_set(), done)
-            if loss.has_found_key:
-                break
-            delete()
-        self.assertTrue(loss.has_found_key, done)
-        return done
-
     def stays_deleted(self, bucket, key, value, words, stdin=b""):
         """`key` has the arguments that name the record."""
-        def delete():
-            done = subprocess.run(self.command("delete", "-b", bucket, *key), capture_output=True,
-                                  check=False, timeout=PATIENCE)
-            self.assertIn(done.returncode, (DONE, NOT_FOUND), done)
-            return done.returncode == DONE
-
-        done = self.run_with_loss(value, delete, words, stdin)
+        loss = Loss(lambda: self.ends(DONE, "delete", "-b", bucket, *key))
+        self.hooks[value] = loss.hook
+        done = subprocess.run(self.command(*words, DEADLINE), input=stdin, capture_output=True,
+                              check=False, timeout=3 * PATIENCE)
+        self.assertTrue(loss.is_done.is_set(), done)
         self.ends(NOT_FOUND, "get", "-b", bucket, *key)
         return done
 
@@ -124,9 +104,12 @@ class DeletedInBetween(BehindRelays):
     def from_redis(self, source, database, bucket, key, is_set=False):
         value = b"first%d:" % source
         (self.theirs(source).sadd if is_set else self.theirs(source).set)(key, value)
-        done = self.run_with_loss(value, lambda: self.ours(database).delete(key) == 1,
-                                  ["import", self.url, f"--database={source}", "-b", bucket],
-                                  runs=1 if database in (PLAIN, ATOMIC) else 3)
+        loss = Loss(lambda: self.assertEqual(self.ours(database).delete(key), 1))
+        self.hooks[value] = loss.hook
+        done = subprocess.run(
+            self.command("import", self.url, f"--database={source}", "-b", bucket, DEADLINE),
+            capture_output=True, check=False, timeout=3 * PATIENCE)
+        self.assertTrue(loss.is_done.is_set(), done)
         self.assertFalse(self.ours(database).exists(key), done)
         self.assertEqual(done.returncode, FAILED if key.encode() in done.stderr else DONE, done)
 
