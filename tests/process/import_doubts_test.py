@@ -10,7 +10,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 from cluster import ADMIN, PATIENCE, wait_until
-from moving_test import DONE, FAILED, UNKNOWN, Relay, RelayServer, WithRedis
+from moving_test import DONE, FAILED, UNKNOWN, BehindRelays, WithRedis
 from redis_cluster import ATOMIC, EVENTUAL, MERGING, PLAIN, with_merging
 
 DEADLINE_S = 3
@@ -24,7 +24,6 @@ name = "ordered"
 kind = "linearizable"
 [purge]
 interval_seconds = %d
-[advertise]
 """
 
 
@@ -47,29 +46,16 @@ class Loss:
         self.is_done.set()
 
 
-class BehindRelays(WithRedis):
+class WithHooks(BehindRelays):
     def start(self, purge_interval_s):
-        self.hooks = {}
-        self.cluster = self.enterContext(with_merging(peers=1, partitions=16))
-        peer = self.cluster.peers[0]
-        with open(peer.config, "a", encoding="utf-8") as config:
-            config.write(SETTINGS % purge_interval_s)
-            for port in ("client", "redis"):
-                config.write(f'{port} = "{self.relay(peer.ports[port])}"\n')
-        self.cluster.start()
-
-    def relay(self, port):
         def hook(sent):
             return next((act() for word, act in list(self.hooks.items()) if word in sent), None)
 
-        relay = self.enterContext(RelayServer(("127.0.0.1", 0), Relay))
-        relay.target, relay.hook = port, hook
-        threading.Thread(target=relay.serve_forever, daemon=True).start()
-        self.addCleanup(relay.shutdown)
-        return "%s:%d" % relay.server_address
+        self.hooks = {}
+        self.start_behind_relays(SETTINGS % purge_interval_s, hook)
 
 
-class DeletedInBetween(BehindRelays):
+class DeletedInBetween(WithHooks):
     def stays_deleted(self, bucket, key, value, words, stdin=b""):
         """`key` has the arguments that name the record."""
         loss = Loss(lambda: self.ends(DONE, "delete", "-b", bucket, *key))
@@ -135,7 +121,7 @@ class DeletedInBetween(BehindRelays):
                     run.result()
 
 
-class HalfABatch(BehindRelays):
+class HalfABatch(WithHooks):
     """The relay drops a batch whose keys share a register. The test's own writes stand for the
     commands of the batch that have run."""
 

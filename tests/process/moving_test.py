@@ -484,30 +484,40 @@ class Relay(socketserver.BaseRequestHandler):
 
 
 class RelayServer(socketserver.ThreadingTCPServer):
-    # Many clients connect at once. If the listen queue is full, a client tries again after 1 s.
+    # The default queue holds 5 connections. Further clients would wait a second to connect, and
+    # the node refuses a write that is so late.
     request_queue_size = 128
 
 
-class Doubts(WithRedis):
+class BehindRelays(WithRedis):
+    def start_behind_relays(self, settings, hook):
+        """Starts a node that advertises relays with this `hook` as its client and Redis ports."""
+        self.cluster = self.enterContext(with_merging(peers=1, partitions=16))
+        peer = self.cluster.peers[0]
+        with open(peer.config, "a", encoding="utf-8") as config:
+            config.write(settings + "[advertise]\n")
+            for port in ("client", "redis"):
+                relay = self.enterContext(RelayServer(("127.0.0.1", 0), Relay))
+                relay.target, relay.hook = peer.ports[port], hook
+                threading.Thread(target=relay.serve_forever, daemon=True).start()
+                self.addCleanup(relay.shutdown)
+                config.write(f'{port} = "127.0.0.1:{relay.server_address[1]}"\n')
+        self.cluster.start()
+
+
+class Doubts(BehindRelays):
     """Writes reach the node, but their answers are lost. Another client then writes the key."""
 
     DEADLINE = "--deadline=12s"  # the other client writes within this time
 
-    def relay(self, port):
-        """Returns the address of a relay that loses the answers to the requests in `self.lost`."""
-        def hook(sent):
-            word = next((word for word in list(self.lost) if word in sent), None)
-            if word is not None and self.lost[word] is None:  # the request itself is lost
-                del self.lost[word]
-                self.held[word] = sent
-                return b""
-            return None if word is None else lambda: self.lost[word](word)
-
-        relay = self.enterContext(RelayServer(("127.0.0.1", 0), Relay))
-        relay.target, relay.hook = port, hook
-        threading.Thread(target=relay.serve_forever, daemon=True).start()
-        self.addCleanup(relay.shutdown)
-        return "%s:%d" % relay.server_address
+    def hook(self, sent):
+        """Loses the answers to the requests in `self.lost`."""
+        word = next((word for word in list(self.lost) if word in sent), None)
+        if word is not None and self.lost[word] is None:  # the request itself is lost
+            del self.lost[word]
+            self.held[word] = sent
+            return b""
+        return None if word is None else lambda: self.lost[word](word)
 
     def from_file(self, bucket, *words):
         key = bucket + "".join(words)
@@ -585,13 +595,7 @@ class Doubts(WithRedis):
 
     def test_no_import_undoes_the_write_in_between(self):
         self.lost, self.held = {}, {}
-        self.cluster = self.enterContext(with_merging(peers=1, partitions=16))
-        peer = self.cluster.peers[0]
-        with open(peer.config, "a", encoding="utf-8") as config:
-            config.write('[[bucket]]\nname = "ordered"\nkind = "linearizable"\n[advertise]\n')
-            for port in ("client", "redis"):
-                config.write(f'{port} = "{self.relay(peer.ports[port])}"\n')
-        self.cluster.start()
+        self.start_behind_relays('[[bucket]]\nname = "ordered"\nkind = "linearizable"\n', self.hook)
         cases = [(self.in_parts,), (self.over_an_old_value, 13, PLAIN, "redis"),
                  (self.over_an_old_value, 14, EVENTUAL, "redis-eventual"),
                  (self.over_an_old_value, 12, MERGING, "merging"), (self.over_an_old_set, 3),
