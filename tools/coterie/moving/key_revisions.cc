@@ -57,9 +57,10 @@ void KeyRevisions::note(std::span<const redis::Saved> keys) {
   if (!has_read_all_) next_try_ = ended + pause_per_failed_read * (ended - noted_);
 }
 
-/// Keys that share a register explain its changes: the head of a key has the revision of its last
-/// write. A change that no head explains may have deleted a key. Skipped revisions count as
-/// changes, because the jump after a purge hides how many changes came before it.
+/// The head record of each key stores the revision of its last write. So each new revision of a
+/// register should appear in the head of an imported key. If one does not, it may have been a DEL,
+/// and no key of that register is reported as unwritten. This also applies to the revisions that a
+/// register skips after a purge, because we cannot tell them from used ones.
 std::vector<bool> KeyRevisions::unwritten(std::span<const redis::Saved> keys) {
   struct Since {
     std::uint64_t changes = 0;
