@@ -57,10 +57,10 @@ void KeyRevisions::note(std::span<const redis::Saved> keys) {
   if (!has_read_all_) next_try_ = ended + pause_per_failed_read * (ended - noted_);
 }
 
-/// The head record of each key stores the revision of its last write. So each new revision of a
-/// register should appear in the head of an imported key. If one does not, it may have been a DEL,
-/// and no key of that register is reported as unwritten. This also applies to the revisions that a
-/// register skips after a purge, because we cannot tell them from used ones.
+/// The head record of a key stores the revision of the key's last write. If only this batch has
+/// changed a register, each new revision is in the head of one of `keys`. Any other new revision
+/// may have been a DEL, so no key of that register is reported as unwritten. A revision that the
+/// register has skipped, for example after a purge, looks the same and has the same result.
 std::vector<bool> KeyRevisions::unwritten(std::span<const redis::Saved> keys) {
   struct Since {
     std::uint64_t changes = 0;
